@@ -22,6 +22,7 @@
 #include "api/schedule_request.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/series_name.h"
 #include "sys/nss.h"
 #include "sys/settings.h"
 #include "sys/spawn.h"
@@ -130,7 +131,7 @@ agent_init(struct agent *agent)
     (void)mkdir(locks, 0700);
     for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
         agent->forms[i].series =
-            mu_schedule_request_series(arena, agent->id, agent->clone_nodes[i]);
+            mu_series_name_join(arena, agent->id, agent->clone_nodes[i]);
         agent->locks[i] = mu_text_make(arena, "%s/%s", locks, agent->forms[i].series);
     }
 }

@@ -26,6 +26,7 @@
 #include "daemon/job/job_link.h"
 #include "daemon/job/job_lookup.h"
 #include "daemon/job/job_transfer.h"
+#include "daemon/link/transport.h"
 #include "daemon/load/sampler.h"
 #include "daemon/services/alerts.h"
 #include "daemon/services/balancer.h"
@@ -37,11 +38,13 @@
 #include "daemon/services/pcmk_files.h"
 #include "daemon/services/readings.h"
 #include "daemon/services/resilience.h"
+#include "daemon/services/startup.h"
 #include "daemon/services/watchdog.h"
 #include "daemon/store/event_log.h"
 #include "daemon/store/identity.h"
 #include "daemon/store/store.h"
 #include "node/core.h"
+#include "replica/load_targets.h"
 #include "replica/state.h"
 #include "show/hazard.h"
 #include "sys/clock.h"
@@ -71,6 +74,8 @@ struct mu_driver {
     struct mu_ring_facts *ring_facts;
     struct mu_ipc *ipc;
     struct mu_api *api;
+    struct mu_asks *asks;
+    struct mu_transport *transport;
     struct mu_event_log *journal;
     struct mu_resilience *outlook;
     struct mu_balancer *balancer;
@@ -78,6 +83,7 @@ struct mu_driver {
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;
     struct mu_job_transfers *transfers;
+    struct mu_query_relay *relay;
     struct mu_job_archiver *archiver;
     struct mu_job_lookups *lookups;
     struct mu_notify notify;
@@ -117,20 +123,6 @@ struct mu_driver {
 
 /* ---- Beginning and end --------------------------------------------------- */
 
-static int
-folder_make(const char *path, mode_t mode, struct mu_errbuf *err)
-{
-    /* The umask is narrower than what the folder for clients needs. */
-    if (mkdir(path, mode) == 0 ? chmod(path, mode) < 0 : errno != EEXIST) {
-        int error = -errno;
-
-        mu_errbuf_set(err, "cannot create directory \"%s\": %s", path,
-                      strerror(-error));
-        return error;
-    }
-    return 0;
-}
-
 static const char *
 own_name(const struct mu_driver *driver)
 {
@@ -153,6 +145,7 @@ request_log(const struct mu_request *request)
         [MU_REQUEST_FAIL] = "a simulated failure",
         [MU_REQUEST_FORCE_START] = "a forced start",
         [MU_REQUEST_WITHDRAW] = NULL,
+        [MU_REQUEST_FENCE_RELEASE] = "the release of the fencing pause",
     };
     const char *word = words[request->type];
     bool is_fencing = request->type == MU_REQUEST_FENCE || request->type == MU_REQUEST_CONFIRM;
@@ -237,6 +230,21 @@ node_reply_send(void *user, const struct mu_effect_node_query *query, const char
     (void)api_submit(driver, &reply);
 }
 
+/* No service of the daemon believes a remote node. */
+static void
+node_reply_take(struct mu_driver *driver, const struct mu_effect_node_query *reply)
+{
+    if (!reply->is_from_remote) {
+        mu_fence_watch_hear(driver->fence_watch, reply->node, reply->facts);
+        mu_readings_hear(driver->readings, reply->node, reply->facts);
+    }
+    if (reply->is_for_us &&
+        (reply->is_from_remote || (!mu_job_lookups_take_reply(driver->lookups, reply) &&
+                                   !mu_job_transfers_take_reply(driver->transfers, reply)))) {
+        mu_api_node_reply(driver->api, reply);
+    }
+}
+
 static void
 node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *query)
 {
@@ -253,6 +261,7 @@ node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *q
         .jobs = driver->jobs,
         .transfers = driver->transfers,
         .lookups = driver->lookups,
+        .relay = driver->relay,
         .fence_checks = driver->fence_checks,
         .fence_watch = driver->fence_watch,
         .has_cluster_shutdown = &driver->has_cluster_shutdown,
@@ -293,7 +302,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_ring_send(driver->ring, &effect->send);
         break;
     case MU_EFFECT_EXEC:
-        mu_exec_start(driver->exec, &effect->exec);
+        mu_transport_start_exec(driver->transport, driver->exec, &effect->exec);
         break;
     case MU_EFFECT_KILL:
         mu_exec_kill(driver->exec, effect->kill_exec_id);
@@ -308,14 +317,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         node_query_answer(driver, &effect->node_query);
         break;
     case MU_EFFECT_NODE_REPLY:
-        mu_fence_watch_hear(driver->fence_watch, effect->node_query.node,
-                            effect->node_query.facts);
-        mu_readings_hear(driver->readings, effect->node_query.node, effect->node_query.facts);
-        if (effect->node_query.is_for_us &&
-            !mu_job_lookups_take_reply(driver->lookups, &effect->node_query) &&
-            !mu_job_transfers_take_reply(driver->transfers, &effect->node_query)) {
-            mu_api_node_reply(driver->api, &effect->node_query);
-        }
+        node_reply_take(driver, &effect->node_query);
         break;
     case MU_EFFECT_CHANGED:
         mu_resilience_changed(driver->outlook);
@@ -345,6 +347,12 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_JOBS_APPLIED:
         mu_api_count_jobs(driver->api, effect->jobs_applied.finished);
         mu_job_archiver_applied(driver->archiver, &effect->jobs_applied);
+        break;
+    case MU_EFFECT_LINK_OPEN:
+    case MU_EFFECT_LINK_SEND:
+    case MU_EFFECT_LINK_CLOSE:
+    case MU_EFFECT_LINK_ASK:
+        mu_transport_perform(driver->transport, effect);
         break;
     case MU_EFFECT_GUARD_ORDER:
         mu_guard_link_send(driver->guard, effect->guard_order);
@@ -427,11 +435,8 @@ open_store(struct mu_driver *driver, struct mu_errbuf *err)
         .user = driver,
         .folder = settings->state_folder,
     };
-    int error = folder_make(settings->run_folder, 0755, err);
+    int error = mu_startup_make_directories(settings, err);
 
-    if (!error) {
-        error = folder_make(settings->state_folder, 0750, err);
-    }
     if (!error) {
         error = mu_store_open(&config, &driver->store, err);
         if (error == -EBUSY) {
@@ -442,13 +447,6 @@ open_store(struct mu_driver *driver, struct mu_errbuf *err)
         error = mu_store_load(driver->store, &driver->content, err);
     }
     return error;
-}
-
-/* Empty settings mean the executor's own defaults. */
-static const char *
-or_null(const char *setting)
-{
-    return setting[0] == '\0' ? NULL : setting;
 }
 
 static void
@@ -471,40 +469,19 @@ on_resource_changed(void *user, const char *resource)
 static int
 open_exec(struct mu_driver *driver, struct mu_errbuf *err)
 {
-    const struct mu_settings *settings = driver->config.settings;
     const struct mu_exec_config config = {
         .loop = driver->config.loop,
         .function = on_op_result,
         .changed = on_resource_changed,
         .user = driver,
-        .run_folder = settings->run_folder,
-        .host.ocf_root = or_null(settings->ocf_root),
-        .host.lsb_folder = or_null(settings->lsb_folder),
-        .host.fence_folder = or_null(settings->fence_folder),
-        .host.helpers_folder = or_null(settings->helpers_folder),
-        .host.is_debug = settings->log_level == MU_TRACE_DEBUG,
         .host.has_watchdog = driver->watchdog.timeout_ms > 0,
     };
-    int count;
-    int error = mu_exec_new(&config, &driver->exec, err);
+    int error = mu_startup_open_exec(driver->config.settings, &config, &driver->exec, err);
 
-    if (error) {
-        return error;
+    if (!error) {
+        driver->fence_checks = mu_fence_checks_new(driver->exec, node_reply_send, driver);
     }
-    driver->fence_checks =
-        mu_fence_checks_new(driver->exec, node_reply_send, driver);
-    count = mu_exec_recover(driver->exec);
-    if (count > 0) {
-        mu_log(
-            MU_TRACE_INFO,
-            "%d operations started by the previous musterd are still running",
-            count);
-    } else if (count < 0) {
-        mu_log(MU_TRACE_WARNING,
-               "cannot check for operations left by the previous musterd: %s",
-               strerror(-count));
-    }
-    return 0;
+    return error;
 }
 
 static void
@@ -558,7 +535,9 @@ api_respond(void *context, uint64_t client, const char *json, size_t size)
 {
     struct mu_driver *driver = context;
 
-    mu_ipc_send(driver->ipc, client, MU_FRAME_RESPONSE, json, size);
+    if (!mu_asks_send(driver->asks, client, MU_FRAME_RESPONSE, json, size)) {
+        mu_ipc_send(driver->ipc, client, MU_FRAME_RESPONSE, json, size);
+    }
 }
 
 static void
@@ -566,7 +545,9 @@ api_notify(void *context, uint64_t client, const char *json, size_t size)
 {
     struct mu_driver *driver = context;
 
-    mu_ipc_send(driver->ipc, client, MU_FRAME_EVENT, json, size);
+    if (!mu_asks_send(driver->asks, client, MU_FRAME_EVENT, json, size)) {
+        mu_ipc_send(driver->ipc, client, MU_FRAME_EVENT, json, size);
+    }
 }
 
 static uint64_t
@@ -828,6 +809,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     driver->outlook = mu_resilience_new(&outlook);
     driver->balancer = mu_balancer_new(&(struct mu_balancer_config){
         driver->config.loop, driver->core, snapshot_take, api_submit, on_changed, driver});
+    driver->asks = mu_asks_new(driver->config.loop, &handler, driver->core);
     driver->api = mu_api_new(&host);
     if (!driver->api || !driver->outlook) {
         mu_errbuf_set(err, "out of memory");
@@ -873,6 +855,25 @@ service_step(void *user, struct mu_event *event)
     }
 }
 
+static struct mu_keyring
+keyring_of(const struct mu_driver *driver)
+{
+    return (struct mu_keyring){.authkey_path = driver->identity.key_file,
+                               .state_directory = driver->config.settings->state_folder};
+}
+
+static int
+open_transport(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    return mu_transport_new(&(struct mu_transport_config){.loop = driver->config.loop,
+                                                          .identity = &driver->identity,
+                                                          .keyring = keyring_of(driver),
+                                                          .asks = driver->asks,
+                                                          .step = service_step,
+                                                          .user = driver},
+                            &driver->transport, err);
+}
+
 static int
 open_jobs(struct mu_driver *driver, struct mu_errbuf *err)
 {
@@ -885,12 +886,36 @@ open_jobs(struct mu_driver *driver, struct mu_errbuf *err)
         &driver->jobs, err);
 }
 
+static struct mu_load_context
+sampler_context(void *user)
+{
+    return mu_core_get_load_context(((struct mu_driver *)user)->core);
+}
+
+static struct mu_load_targets
+sampler_targets(void *user, struct mu_arena *arena)
+{
+    const struct mu_driver *driver = user;
+
+    return mu_load_targets_list(mu_core_get_state(driver->core), driver->node_id, arena);
+}
+
+static void
+sampler_report(void *user, const struct mu_load *load)
+{
+    service_step(user, &(struct mu_event){.type = MU_EVENT_LOAD, .load = load});
+}
+
 static int
 open_sampler(struct mu_driver *driver, struct mu_errbuf *err)
 {
-    driver->sampler = mu_load_sampler_new(&(struct mu_load_sampler_config){
-        driver->config.loop, driver->core, driver->config.settings->state_folder, service_step,
-        driver});
+    driver->sampler = mu_load_sampler_new(
+        &(struct mu_load_sampler_config){.loop = driver->config.loop,
+                                         .state_directory = driver->config.settings->state_folder,
+                                         .context = sampler_context,
+                                         .targets = sampler_targets,
+                                         .report = sampler_report,
+                                         .user = driver});
     if (!driver->sampler) {
         int error = -errno;
 
@@ -936,6 +961,7 @@ transfer_deliver(void *user, const struct mu_effect_node_query *reply)
 static int
 open_transfers(struct mu_driver *driver, struct mu_errbuf *err)
 {
+    driver->relay = mu_query_relay_new(driver->config.loop, service_step, driver);
     driver->transfers = mu_job_transfers_new(&(struct mu_job_transfer_config){
         driver->config.loop, driver->core, driver->jobs, driver->config.settings->transfer_port,
         transfer_query_send, node_reply_send, transfer_deliver, driver});
@@ -999,40 +1025,13 @@ map_digest(const struct mu_ring_map *map)
     return digest;
 }
 
-/* Returns what a daemon before this one had begun to move from here; from malloc(). */
-static const char **
-moved_list(const struct mu_driver *driver, uint32_t *ret_count)
-{
-    const char **moved;
-    uint32_t count = 0;
-
-    while (mu_exec_get_moved(driver->exec, count)) {
-        count++;
-    }
-    moved = calloc(count + 1, sizeof(*moved));
-    mu_assert(moved);
-    for (uint32_t i = 0; i < count; i++) {
-        moved[i] = mu_exec_get_moved(driver->exec, i);
-    }
-    *ret_count = count;
-    return moved;
-}
-
 /* ---- What adapters report ------------------------------------------------ */
-
-static uint32_t
-processors_count(void)
-{
-    long count = sysconf(_SC_NPROCESSORS_ONLN);
-
-    return count > 0 ? (uint32_t)count : 1;
-}
 
 static void
 driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
 {
     uint32_t moved_count;
-    const char **moved = moved_list(driver, &moved_count);
+    const char **moved = mu_startup_list_moved(driver->exec, &moved_count);
     struct mu_event event = {
         .type = MU_EVENT_BOOT,
         .boot =
@@ -1050,7 +1049,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .steps = driver->content.steps,
                 .steps_count = driver->content.steps_count,
                 .is_damaged = driver->content.is_damaged,
-                .processors = processors_count(),
+                .processors = mu_startup_count_processors(),
                 .watchdog_ms = driver->watchdog.timeout_ms,
                 .moved = moved,
                 .moved_count = moved_count,
@@ -1122,7 +1121,10 @@ identity_refresh(struct mu_driver *driver)
 {
     if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE &&
         driver->exit_code == MU_DRIVER_EXIT_OK) {
+        const struct mu_keyring keyring = keyring_of(driver);
+
         mu_identity_refresh(driver->config.settings->state_folder, &driver->identity);
+        mu_keyring_remember(&keyring);
     }
 }
 
@@ -1131,6 +1133,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
 {
     struct mu_driver *driver = context;
     const char *name = mu_ring_map_find(map, node_id);
+    const struct mu_keyring keyring = keyring_of(driver);
     struct mu_errbuf why;
 
     identity_refresh(driver);
@@ -1140,6 +1143,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         state_retire(driver, why.text);
         return;
     }
+    mu_keyring_remember(&keyring);
     if (driver->is_booted &&
         strcmp(driver->cluster_name, map->cluster_name) != 0) {
         driver->is_renamed = true;
@@ -1359,8 +1363,11 @@ int
 mu_driver_new(const struct mu_driver_config *config,
               struct mu_driver **ret_driver, struct mu_errbuf *err)
 {
+    static int (*const openers[])(struct mu_driver *driver, struct mu_errbuf *err) = {
+        open_store, open_guard,     open_exec,    open_alerts,  open_clients,   open_readings,
+        open_jobs,  open_transfers, open_sampler, open_archive, open_transport, open_ring};
     struct mu_driver *driver = calloc(1, sizeof(*driver));
-    int error;
+    int error = 0;
 
     if (!driver) {
         mu_errbuf_set(err, "out of memory");
@@ -1379,36 +1386,8 @@ mu_driver_new(const struct mu_driver_config *config,
     mu_loop_timer_init(&driver->again, config->loop, on_again, driver);
     mu_notify_init(&driver->notify, config->loop);
     mu_watchdog_init(&driver->watchdog, config->loop, config->settings->watchdog);
-    error = open_store(driver, err);
-    if (!error) {
-        error = open_guard(driver, err);
-    }
-    if (!error) {
-        error = open_exec(driver, err);
-    }
-    if (!error) {
-        error = open_alerts(driver, err);
-    }
-    if (!error) {
-        error = open_clients(driver, err);
-    }
-    if (!error) {
-        error = open_readings(driver, err);
-    }
-    if (!error) {
-        error = open_jobs(driver, err);
-    }
-    if (!error) {
-        error = open_transfers(driver, err);
-    }
-    if (!error) {
-        error = open_sampler(driver, err);
-    }
-    if (!error) {
-        error = open_archive(driver, err);
-    }
-    if (!error) {
-        error = open_ring(driver, err);
+    for (size_t i = 0; !error && i < sizeof(openers) / sizeof(openers[0]); i++) {
+        error = openers[i](driver, err);
     }
     if (error) {
         mu_driver_free(driver);
@@ -1463,6 +1442,8 @@ mu_driver_free(struct mu_driver *driver)
     mu_ring_free(driver->ring);
     mu_load_sampler_free(driver->sampler);
     mu_guard_link_free(driver->guard);
+    mu_transport_free(driver->transport);
+    mu_asks_free(driver->asks);
     mu_ipc_free(driver->ipc);
     mu_api_free(driver->api);
     mu_event_log_close(driver->journal);
@@ -1472,6 +1453,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_job_archiver_free(driver->archiver);
     mu_job_lookups_free(driver->lookups);
     mu_job_transfers_free(driver->transfers);
+    mu_query_relay_free(driver->relay);
     mu_job_link_free(driver->jobs);
     if (driver->exec) {
         mu_exec_free(driver->exec);

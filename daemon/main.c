@@ -9,13 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/random.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "base/text.h"
 #include "daemon/driver.h"
+#include "daemon/services/startup.h"
 #include "daemon/services/unit_job.h"
 #include "sys/log.h"
 #include "sys/loop.h"
@@ -127,44 +123,6 @@ memory_tune(void)
     (void)mallopt(M_TOP_PAD, 256 << 10);
 }
 
-static uint64_t
-incarnation_draw(void)
-{
-    uint64_t incarnation = 0;
-
-    /* Zero means "never seen" in the replicated state. */
-    while (incarnation == 0) {
-        if (getrandom(&incarnation, sizeof(incarnation), 0) !=
-            (ssize_t)sizeof(incarnation)) {
-            incarnation = 0;
-        }
-    }
-    return incarnation;
-}
-
-static void
-pid_file_path(const struct mu_settings *settings, char *path, size_t size)
-{
-    mu_text_format(path, size, "%s/musterd.pid", settings->run_folder);
-}
-
-static void
-pid_file_write(const struct mu_settings *settings)
-{
-    char path[MU_SETTINGS_VALUE_SIZE + 16];
-    FILE *file;
-
-    pid_file_path(settings, path, sizeof(path));
-    file = fopen(path, "we");
-    if (!file || fprintf(file, "%d\n", (int)getpid()) < 0) {
-        mu_log(MU_TRACE_WARNING, "cannot write \"%s\": %s", path,
-               strerror(errno));
-    }
-    if (file) {
-        fclose(file);
-    }
-}
-
 static void
 on_signal(void *user, int number)
 {
@@ -182,31 +140,24 @@ static int
 daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
 {
     char boot_id[MU_MACHINE_BOOT_ID_SIZE];
-    char path[MU_SETTINGS_VALUE_SIZE + 16];
     struct mu_errbuf err = {0};
-    struct mu_driver *driver;
+    struct mu_driver *driver = NULL;
     int exit_code;
     int error;
     const struct mu_driver_config config = {
         .loop = loop,
         .settings = settings,
         .boot_id = boot_id,
-        .incarnation = incarnation_draw(),
+        .incarnation = mu_startup_draw_incarnation(),
     };
 
-    if (!mu_machine_boot_id(boot_id)) {
-        mu_log(MU_TRACE_ERROR,
-               "cannot determine the boot ID: MUSTER_BOOT_ID "
-               "is too long, or it is unset and "
-               "/proc/sys/kernel/random/boot_id cannot be read");
-        return MU_DRIVER_EXIT_FAILED;
-    }
-    error = mu_driver_new(&config, &driver, &err);
+    error = mu_startup_read_boot_id(boot_id, &err);
+    error = error ? error : mu_driver_new(&config, &driver, &err);
     if (error) {
         mu_log(MU_TRACE_ERROR, "%s", err.text);
         return error == -EBUSY ? MU_DRIVER_EXIT_BUSY : MU_DRIVER_EXIT_FAILED;
     }
-    pid_file_write(settings);
+    mu_startup_write_pid(settings, "musterd");
     if (mu_loop_signal_add(loop, SIGTERM, on_signal, driver) < 0 ||
         mu_loop_signal_add(loop, SIGINT, on_signal, driver) < 0) {
         mu_log(MU_TRACE_ERROR, "cannot install signal handlers");
@@ -216,8 +167,7 @@ daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
     mu_loop_run(loop);
     exit_code = mu_driver_exit_code(driver);
     mu_driver_free(driver);
-    pid_file_path(settings, path, sizeof(path));
-    (void)unlink(path);
+    mu_startup_remove_pid(settings, "musterd");
     return exit_code;
 }
 
@@ -236,15 +186,7 @@ main(int argc, char **argv)
         return MU_DRIVER_EXIT_USAGE;
     }
     memory_tune();
-    (void)umask(027);
-    (void)signal(SIGPIPE, SIG_IGN);
-    mu_log_init(&(struct mu_log_config){.name = "musterd",
-                                        .level_min = settings.log_level,
-                                        .is_stderr = options.is_foreground});
-    if (settings.is_memory_locked &&
-        mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0) {
-        mu_log(MU_TRACE_WARNING, "cannot lock memory: %s", strerror(errno));
-    }
+    mu_startup_prepare_process(&settings, "musterd", options.is_foreground);
     do {
         loop = mu_loop_new();
         if (!loop) {

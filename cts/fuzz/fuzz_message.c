@@ -6,7 +6,11 @@
  * get what they would get from a peer that has gone mad; one flag sends bytes
  * without any envelope. Between them the core hears its own messages, its disk
  * and its agents answer, and time passes. It may reject everything; it must
- * not abort. */
+ * not abort.
+ *
+ * If the input starts with "LINK", the core is alone and has a remote node, and all bodies are
+ * frames of that node; FLAG_PART gives a frame the number of an operation, and with FLAG_RAW a body
+ * is the payload of a JOB frame. A job waits for that node's first load report. */
 
 #include <stdint.h>
 #include <stdlib.h>
@@ -14,7 +18,9 @@
 
 #include "base/arena.h"
 #include "base/limits.h"
+#include "job/spec.h"
 #include "node/core.h"
+#include "remote/link.h"
 #include "wire/msg.h"
 
 /* Called by libFuzzer, or by replay.c for each file of the corpus. */
@@ -42,11 +48,42 @@ struct mad {
     uint32_t own_count;
     struct mu_event answers[ANSWERS_MAX];
     uint32_t answers_count;
+    bool is_alone;
+    uint64_t link_id;
+    uint64_t numbers[4]; /* Of the newest operations on that link. */
+    uint32_t numbers_count;
 };
 
 static const struct mu_node_id_name nodelist[] = {{1, "one"}, {2, "two"}};
 static const uint32_t ring_nodes[] = {1, 2};
 static const struct mu_group_member members[] = {{1, 100}, {2, 200}};
+
+/* The remote node accepts each link. Returns false if it has no answer. */
+static bool
+link_answer(struct mad *mad, const struct mu_effect *effect, struct mu_event *ret_answer)
+{
+    struct mu_link_frame frame;
+
+    *ret_answer = (struct mu_event){.type = MU_EVENT_LINK,
+                                    .link = {.id = effect->link.id, .cluster = "fuzz"}};
+    if (effect->type == MU_EFFECT_LINK_OPEN) {
+        mad->link_id = effect->link.id;
+        return true;
+    }
+    if (!mu_link_frame_decode(&mad->arena, effect->link.bytes, &frame)) {
+        abort();
+    }
+    if (frame.type == MU_LINK_DO) {
+        mad->numbers[mad->numbers_count++ % 4] = frame.number;
+    }
+    ret_answer->link.change = MU_LINK_FRAME;
+    ret_answer->link.bytes = mu_link_frame_encode(
+        &mad->arena,
+        &(struct mu_link_frame){
+            .type = MU_LINK_WELCOME,
+            .welcome = {.version = MU_LINK_VERSION, .boot_id = "boot", .incarnation = 33}});
+    return frame.type == MU_LINK_TAKE;
+}
 
 static void
 keep(struct mad *mad, const struct mu_effect *effect)
@@ -68,6 +105,9 @@ keep(struct mad *mad, const struct mu_effect *effect)
         answer->type = MU_EVENT_OP_RESULT;
         answer->op_result.exec_id = effect->exec.exec_id;
         answer->op_result.rc = effect->exec.op.interval_ms == 0 ? 7 : 0;
+        mad->answers_count++;
+    } else if ((effect->type == MU_EFFECT_LINK_OPEN || effect->type == MU_EFFECT_LINK_SEND) &&
+               has_room && link_answer(mad, effect, answer)) {
         mad->answers_count++;
     }
 }
@@ -142,7 +182,7 @@ install_ring(struct mad *mad, uint32_t members_count)
     mad->own_count = 0;
     ring.ring.ring = (struct mu_ring_id){1, ++mad->ring_seq};
     ring.ring.ring_nodes = ring_nodes;
-    ring.ring.ring_nodes_count = 2;
+    ring.ring.ring_nodes_count = mad->is_alone ? 1 : 2;
     ring.ring.members = members;
     ring.ring.members_count = members_count;
     quorum.quorum.ring = ring.ring.ring;
@@ -161,20 +201,59 @@ configure(struct mad *mad)
         "<operations><op id=\"m\" name=\"monitor\" interval=\"5s\"/>"
         "</operations></primitive></resources><constraints/>"
         "</configuration>";
+    static const char remote_xml[] =
+        "<configuration><crm_config><cluster_property_set id='o'>"
+        "<nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>"
+        "<nodes/><resources><primitive id='w' class='ocf' provider='pacemaker' type='remote'/>"
+        "<clone id='all'><primitive id='web' class='ocf' provider='sim' type='Work'>"
+        "<operations><op id='m' name='monitor' interval='1s'/></operations>"
+        "</primitive></clone></resources><constraints/></configuration>";
+    const char *text = mad->is_alone ? remote_xml : xml;
     struct mu_event event = {.type = MU_EVENT_REQUEST};
 
     event.request.client = 1;
     event.request.request = 1;
     event.request.type = MU_REQUEST_CONFIG;
     event.request.user = "fuzz";
-    event.request.xml =
-        (struct mu_span){(const unsigned char *)xml, sizeof(xml) - 1};
+    event.request.xml = (struct mu_span){(const unsigned char *)text, strlen(text)};
     step(mad, &event);
     listen(mad);
 }
 
+static struct mu_span
+spec_make(struct mu_arena *arena)
+{
+    const char *words[] = {"true"};
+    struct mu_writer writer;
+
+    mu_writer_init(&writer, arena);
+    mu_job_spec_visit(&(struct mu_archive){.writer = &writer, .arena = arena},
+                      &(struct mu_job_spec){.words = words, .words_count = 1});
+    return mu_writer_get(&writer);
+}
+
 static void
-begin(struct mad *mad)
+job_submit(struct mad *mad)
+{
+    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
+                                       .user = "fuzz",
+                                       .text = "",
+                                       .job = {.name = "job",
+                                               .user = "fuzz",
+                                               .queue = "",
+                                               .node = "w",
+                                               .resource = "",
+                                               .series = "",
+                                               .parts = 8,
+                                               .spec = spec_make(&mad->arena)}};
+
+    step(mad, &(struct mu_event){.type = MU_EVENT_JOB,
+                                 .job = {.client = 1, .request = 2, .entry = &entry}});
+    listen(mad);
+}
+
+static void
+begin(struct mad *mad, bool is_alone)
 {
     struct mu_event boot = {.type = MU_EVENT_BOOT};
     struct mu_event group = {.type = MU_EVENT_GROUP};
@@ -182,22 +261,48 @@ begin(struct mad *mad)
     memset(mad, 0, sizeof(*mad));
     mu_arena_init(&mad->arena, (size_t)1 << 28);
     mad->core = mu_core_new();
+    mad->is_alone = is_alone;
     mad->now_ms = 1000;
     mad->ring_seq = 10;
     boot.boot.node_id = 1;
     boot.boot.boot_id = "boot";
     boot.boot.incarnation = 11;
     boot.boot.nodelist = nodelist;
-    boot.boot.nodelist_count = 2;
+    boot.boot.nodelist_count = is_alone ? 1 : 2;
     step(mad, &boot);
     install_ring(mad, 1);
     listen(mad);
     configure(mad);
+    for (unsigned i = 0; is_alone && i < 4; i++) {
+        pass_time(mad, 100);
+        listen(mad);
+    }
+    if (is_alone) {
+        job_submit(mad);
+        return;
+    }
     group.group.members = members;
     group.group.members_count = 2;
     group.group.joined = &members[1];
     group.group.joined_count = 1;
     step(mad, &group);
+}
+
+static void
+send_frame(struct mad *mad, unsigned type, unsigned flags, struct mu_span body)
+{
+    struct mu_event event = {.type = MU_EVENT_LINK,
+                             .link = {.id = mad->link_id, .change = MU_LINK_FRAME, .bytes = body}};
+    struct mu_link_frame frame;
+
+    if (flags & FLAG_RAW) {
+        event.link.bytes = mu_link_frame_encode(
+            &mad->arena, &(struct mu_link_frame){.type = MU_LINK_JOB, .payload = body});
+    } else if (flags & FLAG_PART && mu_link_frame_decode(&mad->arena, body, &frame)) {
+        frame.number = mad->numbers[(mad->numbers_count - 1 - type) % 4];
+        event.link.bytes = mu_link_frame_encode(&mad->arena, &frame);
+    }
+    step(mad, &event);
 }
 
 static void
@@ -214,7 +319,7 @@ send_record(struct mad *mad, unsigned type, unsigned flags, struct mu_span body)
     };
 
     if (flags & FLAG_RING) {
-        install_ring(mad, 2);
+        install_ring(mad, mad->is_alone ? 1 : 2);
         msg.ring_seq = mad->ring_seq;
     }
     if (flags & FLAG_TIME) {
@@ -222,6 +327,10 @@ send_record(struct mad *mad, unsigned type, unsigned flags, struct mu_span body)
     }
     if (flags & FLAG_LISTEN) {
         listen(mad);
+    }
+    if (mad->is_alone) {
+        send_frame(mad, type, flags, body);
+        return;
     }
     if (flags & FLAG_PART) {
         msg.total += 1 + type;
@@ -238,7 +347,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!mad) {
         return 0;
     }
-    begin(mad);
+    begin(mad, size >= 4 && memcmp(data, "LINK", 4) == 0);
+    if (mad->is_alone) {
+        data += 4;
+        size -= 4;
+    }
     while (size >= 4) {
         unsigned type = data[0];
         unsigned flags = data[1];

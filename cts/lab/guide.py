@@ -160,9 +160,9 @@ class Runner(unittest.TestCase):
                 list(pool.map(lambda host: self.command_run(step, host), self.nodes))
 
     @classmethod
-    def pages_add(cls, is_vm: bool) -> None:
+    def pages_add(cls, kind: str | None = None) -> None:
         """Adds one test for each page with commands, such as test_recipes_nginx: either for the
-        pages that start with "setup vm", or for the others."""
+        pages that start with "setup vm" or "setup lab", as 'kind' says, or for the others."""
         for path in sorted(glob.glob(f"{DOC}/**/*.md", recursive=True)):
             name = os.path.relpath(path, DOC)
             with open(path, encoding="utf-8") as page:
@@ -174,5 +174,6 @@ class Runner(unittest.TestCase):
                 for step in found:
                     self.step_run(step)
 
-            if found and (found[0].event == ["setup", "vm"]) == is_vm:
+            own = [one for one in ("vm", "lab") if found and found[0].event == ["setup", one]]
+            if found and own == ([kind] if kind else []):
                 setattr(cls, "test_" + re.sub(r"\W", "_", name[:-3]), test)

@@ -85,7 +85,7 @@ class Lab:
     count_made = 0
 
     def __init__(self, count, *arguments, daemon=True, build=None, tree=None,
-                 trace=True, token_ms=1000):
+                 trace=True, token_ms=1000, remote=None):
         Lab.count_made += 1
         self.name = f"t{os.getpid()}-{Lab.count_made}"
         self.count = count
@@ -95,6 +95,9 @@ class Lab:
         self.command = [PROGRAM, "up", str(count), "--name", self.name,
                         "--owner", str(os.getpid()), "--token", str(token_ms),
                         *arguments]
+        self.remotes = place.remote_names(remote or 0)
+        if remote is not None:
+            self.command += ["--remote", str(remote)]
         build = build or os.environ.get("MUSTER_BUILD")
         tree = tree or os.environ.get("MUSTER_TREE")
         if not daemon:
@@ -195,7 +198,7 @@ class Lab:
 
     def node(self, name):
         """What the keeper knows of a node, now."""
-        for node in client.request(self.name, op="status")["nodes"]:
+        for node in client.request(self.name, op="status", node=name)["nodes"]:
             self.known[node["name"]] = node
         return self.known[name]
 
@@ -242,7 +245,7 @@ class Lab:
     def install_agent(self, kind, text):
         """An agent of the provider 'lab' on every node."""
         folder = "/usr/lib/ocf/resource.d/lab"
-        for name in self.nodes:
+        for name in self.nodes + self.remotes:
             self.run(name, "mkdir", "-p", folder)
             self.write(name, f"{folder}/{kind}", text)
             self.run(name, "chmod", "755", f"{folder}/{kind}")
@@ -268,7 +271,7 @@ class Lab:
         """{(node, path): identity} of files that are there at one moment, on
         whatever nodes: that between two looks, which have both seen them."""
         def look():
-            return {(name, path): identity for name in self.nodes
+            return {(name, path): identity for name in self.nodes + self.remotes
                     for path, identity in self.files(name, pattern).items()}
         first, second = look(), look()
         return {key: identity for key, identity in first.items()
@@ -392,15 +395,22 @@ class Lab:
             time.sleep(pause_s)
 
     def wait_online(self, nodes=None, when=""):
-        """Until each of 'nodes' (else of all) tells that just they are."""
+        """Until each of the members 'nodes' (else of all) tells that just they are."""
         nodes = list(nodes or self.nodes)
         for name in nodes:
-            self.wait(lambda n=name: self.online(n) == nodes,
+            self.wait(lambda n=name: [one for one in self.online(n) if one in nodes
+                                      or one not in self.remotes] == nodes,
                       f"{name} sees {nodes} online {when}")
 
+    def wait_remotes(self, names=None, by="node1"):
+        """Until the daemon of 'by' tells that these remote nodes (else all) are online."""
+        wanted = set(names or self.remotes)
+        self.wait(lambda: wanted <= set(self.online(by)),
+                  f"{by} sees {len(wanted)} remote nodes online, such as {min(wanted)}")
+
     def wait_armed(self, by="node1"):
-        self.wait(lambda: self.lease_states(by) == dict.fromkeys(self.nodes, "armed"),
-                  "all nodes are armed")
+        armed = dict.fromkeys(self.nodes, "armed")
+        self.wait(lambda: self.lease_states(by).items() >= armed.items(), "all nodes are armed")
 
     def wait_settled(self, by="node1"):
         """Until the daemon of 'by' says that nothing is left to be done."""
@@ -507,12 +517,12 @@ class LabTest(unittest.TestCase):
 
     def shut(self, name, verb):
         """The start or stop of a Gate waits from now on, until open()."""
-        for node in self.lab.nodes:
+        for node in self.lab.nodes + self.lab.remotes:
             self.lab.run(node, "touch", f"/run/gate-{name}-{verb}-shut")
         self.addCleanup(self.open, name, verb)
 
     def open(self, name, verb):
-        for node in self.lab.nodes:
+        for node in self.lab.nodes + self.lab.remotes:
             self.lab.run(node, "rm", "-f", f"/run/gate-{name}-{verb}-shut")
 
     def resource(self, name, node="node1"):

@@ -116,6 +116,8 @@ on_event(void *context, struct mu_event *event)
     case MU_EVENT_GUARD_LINK:
     case MU_EVENT_GUARD_REPORT:
     case MU_EVENT_LOAD:
+    case MU_EVENT_REMOTE_QUERY:
+    case MU_EVENT_LINK:
         printf("unexpected event %d", (int)event->type);
         break;
     }

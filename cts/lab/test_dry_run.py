@@ -121,6 +121,7 @@ CHANGING = {
     "node fence": [["node2"]],
     "fence check": [["--watchdog", "node3"]],
     "node clearstate": [["node2"]],
+    "fence release": [[]],
     "node delete": [["node2"]],
     "node attribute": [["node2", "set", "x", "1"]],
     "node utilization": [["node2", "set", "memory", "1"]],

@@ -26,7 +26,8 @@ from browser import Browser  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 from muster_lab import watchdog  # noqa: E402
 
-NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "witness": 9, "client": 99}
+NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "witness": 9, "worker1": 11,
+           "worker2": 12, "client": 99}
 # A disk that boots and halts the processor: cli, hlt, jmp to hlt.
 HALT_DISK = (b"\xfa\xf4\xeb\xfd".ljust(510, b"\0") + b"\x55\xaa").ljust(1 << 20, b"\0")
 # A container cannot give libvirt its own devices, cgroups and namespaces.
@@ -73,7 +74,7 @@ class Guides(guide.Runner):
         self.controllers[name] = Bmc(self.network.process.pid, f"192.0.2.{100 + NUMBERS[name]}")
         self.addCleanup(self.controllers[name].end)
         self.event_boot(name)
-        if is_installed:
+        if is_installed and not name.startswith("worker"):
             machine.run("dpkg --force-unsafe-io --no-triggers -i"
                         " /root/muster_*.deb /root/muster-web_*.deb")
         return machine
@@ -177,5 +178,5 @@ if __name__ == "__main__":
     if not shutil.which("ipmi_sim") or not shutil.which("systemd-nspawn"):
         print("ipmi_sim or systemd-nspawn is not installed")
         sys.exit(SKIPPED)
-    Guides.pages_add(is_vm=False)
+    Guides.pages_add()
     run_tests()

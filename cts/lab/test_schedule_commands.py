@@ -17,6 +17,7 @@ primitive report {RARE} command='echo "$NOTE $PWD $0"; exit 3' user=nobody direc
 primitive each {RARE} command='echo $MUSTER_JOB_NODE'
 clone everywhere each
 primitive off {RARE} command=true meta target-role=Stopped
+primitive broken {RARE} command=true user=ghost
 primitive slow {RARE} command="sleep 600"
 primitive wide ocf:muster:schedule params when="*:*:*" command=true needs=cpu=9999
 primitive moved {RARE} command=true
@@ -46,6 +47,8 @@ class Commands(LabTest):
         self.assertEqual(done.returncode, 3, done.stderr)
         job = done.stdout.strip()
         self.assertIn("two words /usr /bin/bash\n", self.good("job", "output", job))
+        self.assertRegex(self.good("job", "show", job),
+                         r"status 3; was restarted\n.*: failed with exit status 3\n")
         shown = json.loads(self.good("api", "jobs", f"id={job}"))["jobs"][0]
         self.assertEqual([shown[key] for key in ("user", "priority", "retry_delay_ms")],
                          ["nobody", 7, 1000])
@@ -90,8 +93,13 @@ class Commands(LabTest):
 
     def test_a_stopped_schedule_needs_a_node(self):
         self.assertEqual([self.row("off")[key] for key in ("state", "next")], ["stopped", None])
-        self.assertIn("--node", self.tool("schedule", "run", "off").stderr)
+        self.assertRegex(self.tool("schedule", "run", "off").stderr, "resource start off.*--node")
         self.good("schedule", "run", "off", "--node", "node2", "--wait")
+
+    def test_a_failed_start_needs_a_cleanup(self):
+        self.lab.wait(lambda: self.row("broken")["state"] == "failed", "it has failed")
+        self.assertRegex(self.tool("schedule", "run", "broken").stderr,
+                         "it has failed; .*muster resource cleanup broken")
 
     def test_runs_do_not_overlap_unless_forced(self):
         first = self.good("schedule", "run", "slow").strip()

@@ -170,5 +170,5 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     with tempfile.TemporaryDirectory(prefix="muster-vm.", dir="/var/tmp") as work:
         vmlab_load(sys.argv.pop(1), work)
-        Guides.pages_add(is_vm=True)
+        Guides.pages_add("vm")
         run_tests()

@@ -5,6 +5,7 @@
  *     auto        the same with balance=auto
  *     resource    the same, but the option is a meta attribute of the resource that could move
  *     jobs        two users compete for two CPUs; the option is a cluster property
+ *     key         a guest has a key without salt; the option is a meta attribute of its resource
  *
  * Only decisions are printed, never a setting, so that reading an option is not enough. */
 
@@ -14,6 +15,7 @@
 
 #include "base/text.h"
 #include "cts/unit/balance_world.h"
+#include "model/remote_salt.h"
 #include "replica/job_scene.h"
 
 enum { FIRST_SUBMISSION_MS = 1000, NOW_MS = 121000 };
@@ -116,12 +118,42 @@ jobs_print(void)
     mu_arena_done(&state_arena);
 }
 
+static void
+key_print(void)
+{
+    const struct mu_config *config;
+    struct mu_errbuf err = {0};
+    struct mu_doc *doc = NULL;
+    const int length = (int)strcspn(option, "=");
+    const char *xml = mu_text_make(&world.arena,
+                                   "<configuration><crm_config/><nodes/><resources>"
+                                   "<primitive id=\"vm\" class=\"ocf\" "
+                                   "provider=\"heartbeat\" type=\"Dummy\">"
+                                   "<meta_attributes id=\"m\"><nvpair id=\"n\" "
+                                   "name=\"remote-node\" value=\"guest\"/>"
+                                   "<nvpair id=\"i\" name=\"%.*s\" "
+                                   "value=\"%s\"/></meta_attributes></primitive>"
+                                   "</resources><constraints/></configuration>",
+                                   length, option, option + length + 1);
+
+    ck_assert_int_eq(
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &doc, &err), 0);
+    ck_assert_int_eq(mu_config_read(&world.arena, doc, MU_CONFIG_LENIENT, &config, &err), 0);
+    (void)printf("the key is %s\n",
+                 *mu_remote_salt_find(config, mu_config_find_node(config, "guest"), NOW_MS)
+                     ? "revoked"
+                     : "valid");
+    mu_doc_free(doc);
+}
+
 /* The assertions of the fixture work only inside a test. */
 START_TEST(decide)
 {
     world_init(&world, 2);
     if (strcmp(scene_name, "jobs") == 0) {
         jobs_print();
+    } else if (strcmp(scene_name, "key") == 0) {
+        key_print();
     } else {
         balance_print();
     }
@@ -138,7 +170,7 @@ main(int argc, char **argv)
     int failed;
 
     if (argc != 3 || !strchr(argv[2], '=')) {
-        (void)fputs("usage: decision overload|auto|resource|jobs NAME=VALUE\n", stderr);
+        (void)fputs("usage: decision overload|auto|resource|jobs|key NAME=VALUE\n", stderr);
         return 2;
     }
     scene_name = argv[1];

@@ -45,6 +45,7 @@ DECISIONS = {("CLUSTER", "balance"): ("overload", "auto"),
              ("CLUSTER", "balance-threshold"): ("auto", "95%"),
              ("CLUSTER", "balance-hold"): ("auto", "15min"),
              ("RESOURCE", "balance"): ("resource", "true"),
+             ("RESOURCE", "remote-key-salt"): ("key", "renewed"),
              ("CLUSTER", "job-user-limit"): ("jobs", "1"),
              ("CLUSTER", "job-aging-time"): ("jobs", "1min")}
 

@@ -35,6 +35,7 @@ class Case:
                     self.tops[one.get("id")] = top.get("id")
                 if one.tag == "group":
                     self.groups.add(top.get("id"))
+        self.bundles = cib.findall("configuration/resources/bundle")
         self.differing = {self.top_of(name)
                           for name, _, _ in self.missing | self.added}
 
@@ -42,6 +43,9 @@ class Case:
 
     def top_of(self, name):
         name = without_number(name or "")
+        for bundle in self.bundles:
+            if name not in self.tops and name.startswith(f"{bundle.get('id')}-"):
+                return bundle.get("id")
         return self.tops.get(name, name)
 
     def option(self, name):

@@ -24,7 +24,7 @@ fi
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-for tier in 1 2; do
+for tier in 1 2 3; do
     (cd "$corpus" && timeout 300 python3 conformance.py \
         -c "$tool --format json {file}" --tier "$tier" \
         --report "$folder/$tier.json") >/dev/null || true

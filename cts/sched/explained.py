@@ -13,9 +13,9 @@ import copy
 import datetime
 import itertools
 import re
+from collections.abc import Iterator
 
-from case import is_negative, is_weak, meta_of, meta_setter, setter, \
-    without_number
+from case import Case, Trial, is_negative, is_weak, meta_of, meta_setter, setter, without_number
 from decisions import key_of
 
 CAUSES_MAX = 3
@@ -134,6 +134,10 @@ def ordered_gap(case):
     ordered = [clone for clone, meta in case.clones() if "ordered" in meta]
     if ordered:
         yield case.edited_each(meta_setter("ordered", "false"), *ordered)
+    # The clone in a bundle is always ordered, but two replicas leave no gap.
+    many = [one for bundle in case.bundles for one in bundle if int(one.get("replicas", 0)) > 2]
+    if many:
+        yield case.edited_each(setter(replicas="2"), *many)
 
 
 def pending_on_lost(case):
@@ -271,6 +275,33 @@ def promoted_kept(case):
             yield case.edited_each(meta_setter("promoted-max", "9"), clone)
 
 
+# Bundles
+
+def replica_by_trial(case: Case) -> Iterator[Trial]:
+    """The same as by_trial, for the containers of a bundle. Without constraints on the bundle,
+    no host is better than the one that a replica runs on."""
+    moved = {case.top_of(key[1]) for key in case.pacemaker.keys()
+             if key[0] == "stop" and key not in case.muster.keys()}
+    for bundle in case.bundles:
+        name = bundle.get("id")
+        if name in moved:
+            wishes = [one for one in case.constraints("rsc_location") if one.get("rsc") == name]
+            wishes += {link.constraint for link in case.links()
+                       if name in (link.dependent, link.primary)}
+            if wishes:
+                yield case.without(*wishes)
+
+
+def assigned_host(case: Case) -> Iterator[Trial]:
+    """With container-attribute-target=host, the promotion score of a replica is that of the host
+    that it is assigned to. Pacemaker 2.1.5 takes the host that it runs on; later versions do
+    not."""
+    targets = [pair for pair in case.cib.iter("nvpair")
+               if pair.get("name") == "container-attribute-target"]
+    if targets:
+        yield case.without(*targets)
+
+
 # Colocations
 
 def unmanaged_in_group(case):
@@ -399,6 +430,11 @@ def apart_interleaved(case):
         if clone.get("id") in apart and "interleave" in meta:
             yield case.edited(meta_setter("interleave", "false"), clone,
                               is_said=True)
+    # With a bundle it always does so.
+    bundles = {bundle.get("id") for bundle in case.bundles}
+    for link in case.links():
+        if is_negative(link.score) and link.primary in bundles:
+            yield case.without(link.constraint)
 
 
 def apart_by_role(case):
@@ -549,7 +585,7 @@ CLASSES = [
     blocked_with_group, inner_member, apart_interleaved, rather_apart,
     cornered, apart_by_role, promoted_wish, by_name_first, chained, knotted,
     full_clone_wish, promoted_group, ordered_twice, no_room_anywhere,
-    group_in_line, incomparable_nodes]
+    group_in_line, incomparable_nodes, replica_by_trial, assigned_host]
 # What these are about never changes where anything is placed.
 CLASSES_OF_ACTIONS = [told_by_failure, ordered_gap, pending_on_lost,
                       partly_promoted, beside_blocked]

@@ -11,7 +11,9 @@ usage: generate.py SEED    writes the CIB to standard output"""
 import sys
 import xml.etree.ElementTree as ET
 
+import generate_bundles
 import generate_history
+import generate_remote
 import lots
 import more_fencing
 import more_history
@@ -51,6 +53,12 @@ ADDITIONS = [more_rules.ADDITIONS, more_history.ADDITIONS,
 # the clusters that they were.
 WORDS_SEED_MIN = 20001
 WORDS = 0.33
+
+# These seeds have remote and guest nodes.
+REMOTE_SEEDS = range(100001, 200001)
+# In these, their state is as Muster reports it: Pacemaker cannot be asked about them.
+LIVE_SEEDS = range(190001, 200001)
+BUNDLE_SEEDS = range(200001, 300001)
 
 
 class Maker(lots.Lots):
@@ -133,11 +141,17 @@ class Cluster:
         self.colocated = []  # (dependent, primary, score)
         self.options_make()
         self.nodes_make()
+        if seed in REMOTE_SEEDS:
+            generate_remote.nodes_add(self)
         self.resources_make()
         self.tags_make(configuration)
         self.constraints_make()
         self.defaults_make(configuration)
-        generate_history.make(self)
+        if seed in REMOTE_SEEDS:
+            generate_remote.resources_add(self)
+            generate_remote.RemoteHistory(self, seed in LIVE_SEEDS).status_make()
+        else:
+            generate_history.make(self)
 
     def has(self, feature):
         return feature in self.maker.features
@@ -752,7 +766,11 @@ class Cluster:
 def generate(seed):
     """The CIB of a seed, as an element. Every third has more in it than the
     features make, by lots of its own."""
+    if seed in BUNDLE_SEEDS:
+        return generate_bundles.generate(seed)
     cib = Cluster(seed).cib
+    if seed in REMOTE_SEEDS:
+        return cib  # The additions know members only.
     at = Draft(cib, lots.Lots(f"more {seed}"), "more")
     if at.lots.chance(MORE):
         for kind in at.lots.some(ADDITIONS, 1, 2):

@@ -324,7 +324,7 @@ is_ended(const struct look *look, const struct mu_plan_placement *place,
 
     for (uint32_t i = 0; i < start; i++) {
         const struct mu_action *end = &plan->actions[i];
-        bool is_end = end->kind == MU_ACTION_FENCE
+        bool is_end = end->kind == MU_ACTION_FENCE || mu_plan_is_implied_fencing(end)
                           ? end->task != MU_TASK_FENCE_ON
                           : end->task == MU_TASK_STOP ||
                                 end->task == MU_TASK_MIGRATE_TO ||
@@ -351,6 +351,9 @@ may_be_left(const struct look *look, const struct mu_plan_placement *place)
     const char *requires = mu_params_meta(&context, "requires", NULL);
     const struct mu_plan_node *node = &look->plan->nodes_before[place->node];
 
+    if (!requires && config->resources[place->primitive].remote_node != MU_CONFIG_NONE) {
+        requires = "quorum";
+    }
     return (node->is_unclean || node->is_pending || !node->is_online) &&
            (!config->options.fencing_enabled ||
             (requires && (strcmp(requires, "nothing") == 0 ||
@@ -506,6 +509,13 @@ left_tell(const struct look *look, const struct mu_snapshot *now,
     mu_text_buffer_add(look->found, "\n");
 }
 
+static bool
+is_connecting(const struct look *look, const struct mu_action *action)
+{
+    return action->task == MU_TASK_START && action->primitive != MU_PLAN_NONE &&
+           look->snapshot->config->resources[action->primitive].remote_node != MU_CONFIG_NONE;
+}
+
 /* Tells whether the first plan changes what counts in the placement, besides
  * where things run. */
 static bool
@@ -518,7 +528,8 @@ may_reconsider(const struct look *look)
     for (uint32_t i = 0; i < plan->actions_count && !may; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        may = action->kind == MU_ACTION_FENCE ||
+        may = action->kind == MU_ACTION_FENCE || mu_plan_is_implied_fencing(action) ||
+              is_connecting(look, action) ||
               action->kind == MU_ACTION_NODE ||
               action->task == MU_TASK_DELETE ||
               (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0);

@@ -7,7 +7,8 @@ usage: properties.py [--worst] [FIRST-LAST | FILE...], in the build folder
 
 With --worst: at what follows when an action fails, or its node is lost meanwhile.
 Without arguments: the conformance cases of tiers 1 and 2 in both ways, and the
-seeds 1-1000 of generate.py. The scenarios look at themselves (run_sched)."""
+seeds 1-1000 and, for remote nodes, 190001-190100 of generate.py. The scenarios
+look at themselves (run_sched)."""
 
 import json
 import os
@@ -78,7 +79,7 @@ def main():
     if any(word.startswith("-") for word in words):
         print(__doc__, file=sys.stderr)
         return 2
-    rounds = [(program, words or conformance() + ["1-1000"])]
+    rounds = [(program, words or conformance() + ["1-1000", "190001-190100"])]
     if len(sys.argv) == 1:
         rounds.append(([PROGRAM, "--worst"], conformance()))
     known = exceptions()

@@ -7,6 +7,11 @@
  *     [before]   likewise, the configuration that was in force before
  *     [status]   node NAME online|offline|lost|unseen|pending|held|leaving|
  *                          odd (a member, but not said whether it has joined)
+ *                remote NAME online|held|unclean|down|file [ATTRIBUTE=VALUE...]
+ *                             a remote or guest node, with more for its
+ *                             node_state; its name begins with "far"
+ *                paused                       so is the fencing of remote nodes
+ *                old                          a member cannot run remote nodes
  *                attr NODE NAME VALUE         transient
  *                conf NODE NAME VALUE         configured
  *                room NODE NAME VALUE         capacity
@@ -42,6 +47,7 @@
  *                when it was placed; behind "promote", when roles were given
  *     [hears]    "ACTION: VARIABLE=VALUE": what a notification in the plan says,
  *                without "notify_" in front
+ *     [given]    "ACTION: NAME=VALUE": a parameter, or the timeout in milliseconds
  *     [told]     words that a warning must contain
  *     [next]     in how many seconds the plan changes by itself
  *
@@ -80,6 +86,8 @@ struct op {
 struct node {
     char name[64];
     char state[16];
+    bool is_remote;
+    char more[256]; /* As in XML. */
     char attributes[8][2][96];
     int attributes_count;
     char fixed[8][3][96]; /* What of: attribute or capacity; name; value. */
@@ -111,11 +119,14 @@ struct scenario {
     char notices_nodes[16][64];
     int notices_count;
     char heard[16][LINE_MAX_SIZE];
+    bool is_given[16]; /* The line is from [given]. */
     int heard_count;
     char tickets[8][2][64];
     int tickets_count;
     char coordinator[64];
     bool is_probed;
+    bool is_paused;
+    bool is_old;
     bool has_no_quorum;
 };
 
@@ -192,6 +203,16 @@ node_line(struct scenario *scenario, char **words, int count)
         node = &scenario->nodes[scenario->nodes_count++];
         copy(node->name, sizeof(node->name), words[1]);
         copy(node->state, sizeof(node->state), words[2]);
+        return true;
+    }
+    if (strcmp(words[0], "remote") == 0 && count >= 3) {
+        node = &scenario->nodes[scenario->nodes_count++];
+        copy(node->name, sizeof(node->name), words[1]);
+        copy(node->state, sizeof(node->state), "online");
+        node->is_remote = true;
+        (void)mu_text_format(node->more, sizeof(node->more),
+                             " remote_node='true' muster-remote-state='%s' %s %s", words[2],
+                             count > 3 ? words[3] : "", count > 4 ? words[4] : "");
         return true;
     }
     if (strcmp(words[0], "attr") == 0 && count == 4) {
@@ -353,6 +374,14 @@ status_line(struct scenario *scenario, char **words, int count)
         copy(scenario->coordinator, sizeof(scenario->coordinator), words[1]);
         return true;
     }
+    if (strcmp(words[0], "paused") == 0) {
+        scenario->is_paused = true;
+        return true;
+    }
+    if (strcmp(words[0], "old") == 0) {
+        scenario->is_old = true;
+        return true;
+    }
     if (strcmp(words[0], "probed") == 0) {
         scenario->is_probed = true;
         return true;
@@ -410,8 +439,9 @@ scenario_read(struct scenario *scenario, const char *path)
             line[strcspn(line, "\n")] = '\0';
             copy(scenario->scores[scenario->scores_count++], LINE_MAX_SIZE,
                  line);
-        } else if (section == 'h' && scenario->heard_count < 16) {
+        } else if ((section == 'h' || section == 'g') && scenario->heard_count < 16) {
             line[strcspn(line, "\n")] = '\0';
+            scenario->is_given[scenario->heard_count] = section == 'g';
             copy(scenario->heard[scenario->heard_count++], LINE_MAX_SIZE, line);
         } else if (section == 't') {
             line[strcspn(line, "\n")] = '\0';
@@ -436,6 +466,12 @@ agent_of(const char *resource)
 {
     if (strncmp(resource, "shoot", strlen("shoot")) == 0) {
         return "class='stonith' type='fence_dummy'";
+    }
+    if (strstr(resource, "-podman-")) {
+        return "class='ocf' provider='heartbeat' type='podman'";
+    }
+    if (strncmp(resource, "far", strlen("far")) == 0) {
+        return "class='ocf' provider='pacemaker' type='remote'";
     }
     if (strncmp(resource, "unit", strlen("unit")) == 0) {
         return "class='systemd' type='dummy'";
@@ -502,7 +538,7 @@ node_write(struct scenario *scenario, struct mu_text_buffer *xml,
     mu_text_buffer_add(
         xml,
         "<node_state id='%s' uname='%s' in_ccm='%s' crmd='%s' join='%s' "
-        "expected='%s'><transient_attributes id='%s'>"
+        "expected='%s'%s><transient_attributes id='%s'>"
         "<instance_attributes id='t-%s'>",
         node->name, node->name, is_up ? "true" : "false",
         is_up ? "online" : "offline",
@@ -510,7 +546,7 @@ node_write(struct scenario *scenario, struct mu_text_buffer *xml,
         : is_pending ? "pending"
         : is_odd     ? ""
                      : "down",
-        is_down ? "down" : "member", node->name, node->name);
+        is_down ? "down" : "member", node->more, node->name, node->name);
     if (strcmp(node->state, "leaving") == 0) {
         mu_text_buffer_add(
             xml, "<nvpair id='s-%s' name='shutdown' value='1700000000'/>",
@@ -584,8 +620,8 @@ xml_make(struct scenario *scenario, const char *config,
     for (int i = 0; i < count; i++) {
         const struct node *node = &scenario->nodes[i];
 
-        mu_text_buffer_add(&xml, "<node id='%s' uname='%s'>", node->name,
-                           node->name);
+        mu_text_buffer_add(&xml, "<node id='%s' uname='%s' type='%s'>", node->name, node->name,
+                           node->is_remote ? "remote" : "member");
         fixed_write(&xml, node, "conf", "instance_attributes");
         fixed_write(&xml, node, "room", "utilization");
         mu_text_buffer_add(&xml, "</node>");
@@ -633,6 +669,8 @@ snapshot_add(struct scenario *scenario, struct mu_snapshot *snapshot)
 
     status->nodes = mu_arena_copy(&scenario->arena, status->nodes,
                                   status->nodes_count * sizeof(*status->nodes));
+    status->is_remote_fencing_paused = scenario->is_paused;
+    status->is_without_remote = scenario->is_old;
     status->flights = mu_arena_new(&scenario->arena, struct mu_status_flight,
                                    (size_t)scenario->flights_count + 1);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
@@ -971,6 +1009,17 @@ why_check(struct scenario *scenario, const struct mu_snapshot *snapshot,
     return is_good;
 }
 
+static const char *
+given_of(struct mu_arena *arena, const struct mu_action *action, const char *name)
+{
+    const char *value = mu_pair_find(action->params, action->params_count, name);
+
+    if (strcmp(name, "timeout") == 0) {
+        return mu_text_make(arena, "%lld", (long long)action->timeout_ms);
+    }
+    return value ? value : "nothing";
+}
+
 /* Looks at what notifications say: "NOTIFICATION: VARIABLE=VALUE", the first as
  * it stands in the plan. */
 static bool
@@ -991,10 +1040,12 @@ heard_check(struct scenario *scenario, const struct mu_snapshot *snapshot,
             return false;
         }
         *name = *value = '\0';
-        name = mu_text_make(&scenario->arena, "notify_%s", name + 2);
+        name = mu_text_make(&scenario->arena, "%s%s", scenario->is_given[i] ? "" : "notify_",
+                            name + 2);
         action = action_find(scenario, snapshot, plan, line);
-        said = action == MU_PLAN_NONE ? "nothing"
-                                      : meta_of(&plan->actions[action], name);
+        said = action == MU_PLAN_NONE  ? "nothing"
+               : scenario->is_given[i] ? given_of(&scenario->arena, &plan->actions[action], name)
+                                       : meta_of(&plan->actions[action], name);
         said += strspn(said, " "); /* Agents are given no empty values. */
         if (strcmp(said, value + 1) != 0) {
             printf("FAIL %s: %s: %s=%s, not %s\n", path, line, name, said,

@@ -48,6 +48,8 @@
  *   rest                   shows what a client that waits hears on each node
  *   record                 shows who changed the configuration last, and why
  *
+ * script_remote.h has the commands for remote nodes.
+ *
  * All checks of the simulator hold here as well. */
 
 #include <dirent.h>
@@ -58,6 +60,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "cts/script/script_remote.h"
 #include "cts/sim/sim.h"
 #include "model/lease.h"
 #include "node/core.h"
@@ -152,7 +155,7 @@ is_shown(const char *text)
             return true;
         }
     }
-    return strstr(text, " by itself") != NULL;
+    return strstr(text, " by itself") || mu_script_remote_is_shown(text);
 }
 
 /* Shows what was told since the last time; 'is_silent': forgets it. */
@@ -348,9 +351,10 @@ show_fencings(const struct script *script)
 
     for (uint32_t i = 0; state && i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];
+        const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
 
-        fprintf(script->out, "  %s n%" PRIu32 " with %s: %s%s%s%s\n", fence->action,
-                fence->target_id, fence->device, words[fence->state],
+        fprintf(script->out, "  %s %s with %s: %s%s%s%s\n", fence->action,
+                target ? target->name : "(removed)", fence->device, words[fence->state],
                 fence->is_by_lease ? " by lease" : "", *fence->reason ? "; " : "", fence->reason);
     }
 }
@@ -615,7 +619,7 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "ticket", 3)) {
         mu_sim_client_ticket(sim, words[1], words[2]);
     } else {
-        return false;
+        return mu_script_remote_act(sim, words, count);
     }
     return true;
 }
@@ -664,6 +668,8 @@ play_line(struct script *script, char *line)
         show_fencings(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
+    } else if (is_command(words, count, "machines", 1)) {
+        mu_script_remote_show(script->sim, state_of_any(script->sim), script->out);
     } else if (!act(script, words, count)) {
         refuse(script, "what is this command?");
     }

@@ -10,7 +10,8 @@
  * J6  A run that is bound to a resource is asked to stop before that resource is.
  * J7  A job starts only after the outcome that it depends on.
  * J8  A task that has failed starts again only after its retry delay.
- * J9  A task gets no new run after its cancellation was acknowledged, unless it is retried. */
+ * J9  A task gets no new run after its cancellation was acknowledged, unless it is retried.
+ * J10 A remote node gets only its own tasks, and the node of a bundle none. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -23,10 +24,8 @@
 static bool
 is_alive(const struct mu_sim *sim, const struct mu_sim_job_run *run)
 {
-    const struct mu_sim_node *node = &sim->nodes[run->node];
-
-    return !run->has_ended && node->is_powered && !node->is_cut_off &&
-           node->boots_count == run->boot;
+    return !run->has_ended && mu_sim_job_boot(sim, run->node) == run->boot &&
+           (run->node >= MU_SIM_REMOTE_FIRST || !sim->nodes[run->node].is_cut_off);
 }
 
 /* Without it a node that cannot be heard counts as dead. */
@@ -153,6 +152,8 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
 
     if (job) {
         dependency_check(sim, job);
+    }
+    if (job && run->node < MU_SIM_REMOTE_FIRST) {
         delay_check(sim, job, run);
     }
     cancellation_check(sim, run);
@@ -270,8 +271,15 @@ static bool
 is_node_on_standby(struct mu_sim *sim, const struct mu_state *state)
 {
     uint32_t version = mu_sim_config_recognise(sim, state->config_xml);
+    const struct mu_sim_wishes *wishes =
+        version ? &sim->configs.versions[version - 1].wishes : NULL;
 
-    return version != 0 && sim->configs.versions[version - 1].wishes.standby != 0;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].is_remote && state->nodes[i].state != MU_NODE_STATE_ACTIVE) {
+            return true;
+        }
+    }
+    return wishes && (wishes->standby != 0 || wishes->remote.standby != 0);
 }
 
 /* The job that it depends on is checked by itself. One that has failed can be retried. */
@@ -304,6 +312,7 @@ mu_check_jobs_end(struct mu_sim *sim, uint32_t node)
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         if (jobs->jobs[i].ended_ms == 0 && !jobs->jobs[i].is_held &&
             !is_rightly_dependent(jobs, &jobs->jobs[i]) &&
+            !(*jobs->jobs[i].resource && sim->remotes.machines && jobs->jobs[i].running == 0) &&
             !(jobs->jobs[i].refused_count > 0 && is_node_on_standby(sim, state))) {
             return "a job to end";
         }

@@ -4,7 +4,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
-#include "replica/state.h"
+#include "replica/remotes.h"
 
 enum { LOOK_US = 500000, CALM_US = 3000000, OVERDUE_US = 5000000, LOCKED_US = 30000000 };
 
@@ -62,7 +62,14 @@ unlock(struct mu_sim *sim)
                     ? mu_core_get_state(sim->nodes[node].core)
                     : NULL;
     }
-    if (state && state->locks_count > 0) {
+    if (state && state->locks_count > 0 && state->locks[0].node_id > MU_SIM_NODES_MAX) {
+        struct mu_event event = {.request = {.type = MU_REQUEST_CLEANUP, .is_all = true}};
+
+        event.request.resource = mu_arena_strdup(&sim->world.arena, state->locks[0].resource);
+        event.request.node = mu_arena_strdup(
+            &sim->world.arena, mu_state_find_node(state, state->locks[0].node_id)->name);
+        (void)mu_sim_client_ask(sim, state->members[0].node_id, &event);
+    } else if (state && state->locks_count > 0) {
         mu_sim_client_refresh(sim, state->locks[0].resource,
                               state->locks[0].node_id);
     }
@@ -87,7 +94,7 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     const struct mu_sim_node *self = &sim->nodes[node];
     const struct mu_state *state;
 
-    if (!mu_sim_node_is_active(sim, node)) {
+    if (!mu_sim_node_is_active(sim, node) || self->is_frozen) {
         return wait_for(sim, node, "an active daemon");
     }
     state = mu_core_get_state(self->core);
@@ -95,7 +102,7 @@ is_node_well(struct mu_sim *sim, uint32_t node)
         return wait_for(sim, node, "a view of all nodes");
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].state != MU_NODE_STATE_ACTIVE &&
+        if (mu_state_is_voter(&state->nodes[i]) && state->nodes[i].state != MU_NODE_STATE_ACTIVE &&
             !sim->nodes[state->nodes[i].id].is_dead) {
             return wait_for(sim, node, "every node to be active");
         }
@@ -105,7 +112,7 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     }
     /* A minority that a node has joined is forced again only when a change asks for it. */
     if (!state->is_complete &&
-        (state->members_count == 1 || 2 * state->members_count >= state->nodes_count)) {
+        (state->members_count == 1 || 2 * state->members_count >= mu_state_count_voters(state))) {
         return wait_for(sim, node, "a complete view");
     }
     if (state->proposal.is_present) {
@@ -161,8 +168,8 @@ census_take(struct mu_sim *sim, const char *name, int32_t monitor_s)
     char score[32];
 
     (void)mu_text_format(score, sizeof(score), "master-%s", name);
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
+    for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL); node;
+         node = mu_remotes_next_voter(state, node)) {
         const struct mu_sim_instance *instance =
             &sim->agents.instances[node->id][resource];
 
@@ -213,6 +220,7 @@ static bool
 is_well(struct mu_sim *sim)
 {
     const struct mu_state *state;
+    const char *wrong;
     uint32_t version;
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
@@ -236,6 +244,10 @@ is_well(struct mu_sim *sim)
     version = mu_sim_config_recognise(sim, state->config_xml);
     if (version == 0) {
         return wait_for(sim, witness(sim), "a known configuration");
+    }
+    wrong = mu_check_remote_end(sim, state, &sim->configs.versions[version - 1].wishes.remote);
+    if (wrong) {
+        return wait_for(sim, 0, wrong);
     }
     return is_truth_well(sim, &sim->configs.versions[version - 1]);
 }
@@ -283,14 +295,23 @@ get_deadline(const struct mu_sim *sim)
     return since_us + sim->options.bound_us + sim->checks.limited_us;
 }
 
+static bool
+has_next_stage(struct mu_sim *sim)
+{
+    if (sim->remotes.machines) {
+        return mu_check_remote_advance(sim, mu_core_get_state(sim->nodes[witness(sim)].core));
+    }
+    return sim->options.drill == MU_SIM_DRILL_LEASE
+               ? mu_sim_lease_advance(sim)
+               : sim->survivor.node != 0 && mu_sim_survivor_advance(sim);
+}
+
 static void
 stage_end(struct mu_sim *sim)
 {
     if (sim->options.drill == MU_SIM_DRILL_VERDICT) {
         mu_check_verdict_begin(sim);
-    } else if (sim->options.drill == MU_SIM_DRILL_LEASE
-                   ? mu_sim_lease_advance(sim)
-                   : sim->survivor.node != 0 && mu_sim_survivor_advance(sim)) {
+    } else if (has_next_stage(sim)) {
         sim->options.heal_us = sim->world.now_us;
         sim->checks.well_us = 0;
         mu_sim_world_after(&sim->world, CALM_US, (struct mu_sim_event){.handler = on_look});
@@ -318,6 +339,7 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             tend(sim, node);
         }
+        mu_check_remote_tend(sim);
         if (sim->survivor.node != 0) {
             mu_sim_survivor_tend(sim);
         }

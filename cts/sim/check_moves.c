@@ -9,14 +9,15 @@
 #include "replica/safety.h"
 #include "replica/state.h"
 
-/* Returns the fencing of a lost node that the plan waits for, or null. */
+/* Returns the fencing of a lost voter that the plan waits for, or null. */
 static const struct mu_state_action *
 fencing_find(const struct mu_state *state)
 {
     for (uint32_t i = 0; i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
 
-        if (action->kind == MU_ACTION_FENCE && action->run == MU_RUN_RUNNING) {
+        if (action->kind == MU_ACTION_FENCE && action->run == MU_RUN_RUNNING &&
+            action->node_id <= MU_SIM_NODES_MAX) {
             return action;
         }
     }
@@ -77,6 +78,7 @@ mu_check_moves(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
     for (uint32_t i = 0; is_next && i < state->pending_ops_count; i++) {
         const struct mu_pending_op *stop = &state->pending_ops[i];
         bool is_new = stop->task == MU_TASK_STOP && stop->node_id == node &&
+                      stop->op.resource[0] == 'p' &&
                       stop->op_id >= before->next_op_id;
         const struct mu_state_action *fencing = is_new ? fencing_find(state) : NULL;
 

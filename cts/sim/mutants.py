@@ -48,7 +48,7 @@ BEGIN_ALONE = [
 MUTANTS = [
     Mutant("promoted-twice", "S1: .* is promoted on", [
         Edit("lib/replica/safety.c",
-             "node->id != action->node_id && is_unseen(state, node, primitive)", "false")]),
+             "node->id != action->node_id && is_unseen(state, node, &subject)", "false")]),
     Mutant("refused-in-force", "every client that asked for it was refused", [KEEP_STRAYS]),
     Mutant("acknowledged-lost", "S3: .* was acknowledged", [
         KEEP_STRAYS, Edit("cts/sim/check_changes.c", "if (wrong) {", "if (false) {")]),
@@ -60,7 +60,7 @@ MUTANTS = [
     Mutant("notified-for-ever", "L1: |I6: ", [
         Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),
     Mutant("monitor-told-less", "tells it something else", [
-        Edit("lib/node/execution.c", "if (memory) {\n        meta_add(", "if (false) {\n meta_add(")]),
+        Edit("lib/node/recurring.c", "if (is_cached) {", "if (false) {")]),
     Mutant("stopped-while-fencing", "L2: ", [
         Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
     Mutant("stopped-undiscovered", "S9: .* discovery is off", [

@@ -42,7 +42,8 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 
 /* What 'make check' runs: under sanitizers everything takes much longer. */
 #ifdef __SANITIZE_ADDRESS__
-static const char *const default_seeds[] = {"1-200", "8000001-8000010", "8500001-8500010",
+static const char *const default_seeds[] = {"1-200", "6000001-6000030", "6500001-6500005",
+                                            "8000001-8000010", "8500001-8500010",
                                             "10000001-10000020",
                                             "500000001-500000020",
                                             "600000001-600000010",
@@ -51,7 +52,8 @@ static const char *const default_seeds[] = {"1-200", "8000001-8000010", "8500001
                                             "900000001-900000020",
                                             "1000000001-1000000020"};
 #else
-static const char *const default_seeds[] = {"1-1000", "8000001-8000050", "8500001-8500050",
+static const char *const default_seeds[] = {"1-1000", "6000001-6000150", "6500001-6500020",
+                                            "8000001-8000050", "8500001-8500050",
                                             "10000001-10000100",
                                             "500000001-500000200",
                                             "600000001-600000060",
@@ -139,6 +141,16 @@ keep_scene(const char *number)
     seeds_count = kept;
 }
 
+static void
+add_shape(const char *name)
+{
+    if (strcmp(name, "thousand") != 0) {
+        fprintf(stderr, "sim: unknown shape '%s'; expected 'thousand'\n", name);
+        exit(2);
+    }
+    add_seed(MU_SIM_THOUSAND_SEED);
+}
+
 /* Once all options are read; 'scene' may be null. */
 static void
 choose_seeds(const char *scene)
@@ -203,6 +215,15 @@ run_seed(uint64_t seed, bool is_twice)
     return has_passed;
 }
 
+static unsigned
+run_s_max(uint64_t seed)
+{
+    struct mu_sim_options options;
+
+    mu_sim_draw_options(seed, &options);
+    return options.remotes_count == MU_SIM_REMOTE_LARGE ? 20 * RUN_S_MAX : RUN_S_MAX;
+}
+
 static void
 work(void)
 {
@@ -213,7 +234,7 @@ work(void)
             exit(0);
         }
         board->results[i] = RESULT_FAILED; /* Until it has come through. */
-        alarm(RUN_S_MAX);
+        alarm(run_s_max(seeds[i]));
         if (run_seed(seeds[i], i % TWICE_STRIDE == 0)) {
             board->results[i] = RESULT_PASSED;
         }
@@ -275,7 +296,7 @@ run_alone(uint64_t seed, uint32_t skipped_mask, const char *path, bool detail)
         struct mu_sim *sim = make_run(seed);
         bool has_passed;
 
-        alarm(RUN_S_MAX);
+        alarm(run_s_max(seed));
         sim->faults.skipped_mask = skipped_mask;
         if (path) {
             sim->story.file =
@@ -441,20 +462,22 @@ real_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
+static const struct option long_options[] = {
+    {"seeds", required_argument, NULL, 's'},
+    {"file", required_argument, NULL, 'f'},
+    {"shape", required_argument, NULL, 'p'},
+    {"scene", required_argument, NULL, 'c'},
+    {"jobs", required_argument, NULL, 'j'},
+    {"skip", required_argument, NULL, 'k'},
+    {"story", no_argument, NULL, 't'},
+    {"detail", no_argument, NULL, 'd'},
+    {"brief", no_argument, NULL, 'b'},
+    {NULL, 0, NULL, 0},
+};
+
 int
 main(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seeds", required_argument, NULL, 's'},
-        {"file", required_argument, NULL, 'f'},
-        {"scene", required_argument, NULL, 'c'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"skip", required_argument, NULL, 'k'},
-        {"story", no_argument, NULL, 't'},
-        {"detail", no_argument, NULL, 'd'},
-        {"brief", no_argument, NULL, 'b'},
-        {NULL, 0, NULL, 0},
-    };
     unsigned jobs = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
     uint32_t skipped = 0;
     const char *scene = NULL;
@@ -469,13 +492,16 @@ main(int argc, char **argv)
                  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     mu_assert(seeds);
     mu_assert(board != MAP_FAILED);
-    while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
+    while ((option = getopt_long(argc, argv, "", long_options, NULL)) != -1) {
         switch (option) {
         case 's':
             add_range(optarg);
             break;
         case 'f':
             add_file(optarg);
+            break;
+        case 'p':
+            add_shape(optarg);
             break;
         case 'c':
             scene = optarg;
@@ -498,8 +524,8 @@ main(int argc, char **argv)
             break;
         default:
             fprintf(stderr, "usage: sim [--jobs N] [--brief] [--seeds A-B]... "
-                            "[--file FILE]... [--scene N] | --story|--detail --seeds N "
-                            "[--skip MASK]\n");
+                            "[--file FILE]... [--shape thousand] [--scene N] | "
+                            "--story|--detail --seeds N [--skip MASK]\n");
             return 2;
         }
     }

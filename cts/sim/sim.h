@@ -25,6 +25,7 @@
 #include "cts/sim/sim_lease.h"
 #include "cts/sim/sim_node.h"
 #include "cts/sim/sim_partial.h"
+#include "cts/sim/sim_remote.h"
 #include "cts/sim/sim_ring.h"
 #include "cts/sim/sim_scenes.h"
 #include "cts/sim/sim_story.h"
@@ -60,6 +61,7 @@ struct mu_sim_options {
     uint32_t loss_chance; /* Of each datagram of a guard, per thousand. */
     int32_t outage_s;     /* self-fencing-outage; 0: the default. */
     enum mu_sim_lease_device device;
+    uint32_t remotes_count; /* See sim_remote.h; guests are drawn in addition. */
 };
 
 struct mu_sim {
@@ -78,11 +80,15 @@ struct mu_sim {
     struct mu_sim_survivor survivor;
     struct mu_sim_guards guards;
     struct mu_sim_lease lease;
+    struct mu_sim_remotes remotes;
     struct mu_check checks;
     bool is_failed;
     bool is_finished;
     char failure[512];
 };
+
+/* Seeds from this one on have the shape "thousand": 5 members and 1,000 remote nodes. */
+enum { MU_SIM_THOUSAND_SEED = 6999001 };
 
 /* Draws the options that belong to 'seed'. */
 void mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options);

@@ -45,6 +45,8 @@ type_name(enum mu_request_type type)
         return "forced start";
     case MU_REQUEST_WITHDRAW:
         return "withdrawal";
+    case MU_REQUEST_FENCE_RELEASE:
+        return "release";
     }
     return "?";
 }

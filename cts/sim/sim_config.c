@@ -158,6 +158,7 @@ write_nodes(struct mu_sim *sim, struct mu_text_buffer *text)
         }
         mu_text_buffer_add(text, "</node>");
     }
+    mu_sim_remote_write_nodes(sim, text);
     mu_text_buffer_add(text, "</nodes>");
 }
 
@@ -297,6 +298,7 @@ write_resources(struct mu_sim *sim, struct mu_text_buffer *text)
         write_device(sim, text, node);
     }
     mu_sim_partial_write_resources(sim, text);
+    mu_sim_remote_write_resources(sim, text);
     mu_text_buffer_add(text, "</resources>");
 }
 
@@ -404,6 +406,7 @@ write_constraints(struct mu_sim *sim, struct mu_text_buffer *text)
         write_override(sim, text);
     }
     mu_sim_partial_write_constraints(sim, text);
+    mu_sim_remote_write_constraints(sim, text);
     mu_text_buffer_add(text, "</constraints>");
 }
 
@@ -567,6 +570,7 @@ mu_sim_config_change(struct mu_sim *sim)
         change_once(sim);
     }
     mu_sim_partial_change(sim);
+    mu_sim_remote_change(sim);
     wishes->is_in_maintenance =
         mu_sim_world_chance(&sim->configs.more_prng,
                             wishes->is_in_maintenance ? 300 : 50);

@@ -17,6 +17,7 @@
 #include "base/prng.h"
 #include "base/span.h"
 #include "cts/sim/sim_partial.h"
+#include "cts/sim/sim_remote.h"
 
 struct mu_sim;
 
@@ -49,6 +50,7 @@ struct mu_sim_primitive {
 struct mu_sim_wishes {
     struct mu_sim_primitive primitives[MU_SIM_PRIMITIVES_MAX];
     struct mu_sim_partial partials[MU_SIM_PARTIALS_MAX];
+    struct mu_sim_remote_wishes remote;
     uint32_t standby; /* Node on standby, or 0. */
     bool is_in_maintenance; /* Ends before all must be well. */
     int32_t timeout_s;

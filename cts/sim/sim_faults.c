@@ -50,6 +50,7 @@ static const struct {
     [MU_SIM_FAULT_GUARD_LOSS] = {"guard-loss", 0},
     [MU_SIM_FAULT_WITNESS_KILL] = {"witness-kill", 0},
     [MU_SIM_FAULT_WITNESS_CUT] = {"witness-cut", 0},
+    [MU_SIM_FAULT_REMOTE] = {"remote", 0},
 };
 
 static enum mu_sim_fault_kind
@@ -353,6 +354,9 @@ begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
     case MU_SIM_FAULT_WITNESS_CUT:
         mu_sim_lease_begin_fault(sim, fault);
         break;
+    case MU_SIM_FAULT_REMOTE:
+        mu_sim_remote_begin_fault(sim, fault);
+        break;
     case MU_SIM_FAULT_CHURN:
     case MU_SIM_FAULT_COUNT:
         break; /* See on_churn(). */
@@ -467,6 +471,7 @@ on_over(struct mu_sim *sim, const struct mu_sim_event *event)
     case MU_SIM_FAULT_GUARD_LOSS:
     case MU_SIM_FAULT_WITNESS_KILL:
     case MU_SIM_FAULT_WITNESS_CUT:
+    case MU_SIM_FAULT_REMOTE:
     case MU_SIM_FAULT_COUNT:
         break; /* Over by themselves, or for good. */
     }

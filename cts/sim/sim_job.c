@@ -54,17 +54,25 @@ node_draw(struct mu_sim *sim)
 }
 
 /* The figures have nothing to do with what runs: no promise depends on them. */
-static void
-on_load(struct mu_sim *sim, const struct mu_sim_event *event)
+struct mu_load *
+mu_sim_job_draw_load(struct mu_sim *sim)
 {
-    uint32_t node = node_draw(sim);
     struct mu_load *load = mu_arena_new(&sim->world.arena, struct mu_load, 1);
 
-    (void)event;
     load->cpu_capacity_milli = (int32_t)draw(sim, 500, 3000);
     load->cpu_used_milli = (int32_t)draw(sim, 0, load->cpu_capacity_milli);
     load->memory_total_mib = 1000;
     load->memory_available_mib = (int32_t)draw(sim, 0, load->memory_total_mib);
+    return load;
+}
+
+static void
+on_load(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    uint32_t node = node_draw(sim);
+    const struct mu_load *load = mu_sim_job_draw_load(sim);
+
+    (void)event;
     if (node) {
         mu_sim_node_push(sim, node, &(struct mu_event){.type = MU_EVENT_LOAD, .load = load});
     }
@@ -111,6 +119,9 @@ submission_make(struct mu_sim *sim)
     if (sim->jobs.has_options && mu_sim_world_chance(prng, 500)) {
         options_draw(sim, &job);
     }
+    if (sim->remotes.machines && !*job.series && mu_sim_world_chance(prng, 200)) {
+        job.resource = sim->remotes.services[0].name;
+    }
     return (struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job};
 }
 
@@ -148,6 +159,7 @@ mu_sim_job_ask(struct mu_sim *sim, uint32_t node, const struct mu_job_entry *ent
                                .about = entry->id,
                                .due_ms = entry->job.due_ms,
                                .is_once = entry->job.is_once,
+                               .resource = entry->job.resource ? entry->job.resource : "",
                                .parts = entry->job.parts,
                                .after = entry->job.after[0],
                                .after_kind = entry->job.after_kinds[0],
@@ -229,6 +241,15 @@ run_find(struct mu_sim *sim, uint64_t number)
     return NULL;
 }
 
+uint64_t
+mu_sim_job_boot(const struct mu_sim *sim, uint32_t node)
+{
+    if (node >= MU_SIM_REMOTE_FIRST) {
+        return sim->remotes.machines[node].is_powered ? sim->remotes.machines[node].boots_count : 0;
+    }
+    return sim->nodes[node].is_powered ? sim->nodes[node].boots_count : 0;
+}
+
 static void
 end_say(struct mu_sim *sim, const struct mu_sim_job_run *run)
 {
@@ -237,7 +258,11 @@ end_say(struct mu_sim *sim, const struct mu_sim_job_run *run)
     event->type = MU_EVENT_JOB_END;
     event->job_end = (struct mu_event_job_end){
         .number = run->number, .how = run->how, .rc = run->rc};
-    mu_sim_node_push(sim, run->node, event);
+    if (run->node >= MU_SIM_REMOTE_FIRST) {
+        mu_sim_remote_job_end(sim, run->node, &event->job_end);
+    } else {
+        mu_sim_node_push(sim, run->node, event);
+    }
 }
 
 /* What comes of it is said from an event of its own: no effect steps the core. */
@@ -257,8 +282,8 @@ on_run_end(struct mu_sim *sim, const struct mu_sim_event *event)
     struct mu_sim_job_run *run = run_find(sim, event->tag);
 
     mu_assert(run);
-    if (run->is_taken || !sim->nodes[run->node].is_powered ||
-        sim->nodes[run->node].boots_count != run->boot) {
+    if ((run->is_taken && run->node < MU_SIM_REMOTE_FIRST) ||
+        mu_sim_job_boot(sim, run->node) != run->boot) {
         return;
     }
     if (!run->has_ended) {
@@ -279,15 +304,28 @@ is_refused(uint32_t node, uint64_t job)
     return job % 16 == 5 || (job % 8 == 7 && node == job % 3);
 }
 
-void
-mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *effect)
+static struct mu_sim_job_run *
+run_add(struct mu_sim *sim, struct mu_sim_job_run run)
 {
-    struct mu_sim_job_run *run = run_find(sim, effect->number);
-    struct mu_prng *prng = &sim->jobs.prng;
-    int64_t duration_us_max = sim->jobs.has_loads && effect->job->parts >= 20 ? SHORT_US : 6000000;
+    if (sim->jobs.runs_count == MU_SIM_RUNS_MAX) {
+        mu_sim_fail(sim, "J3: jobs are begun again and again");
+        return NULL;
+    }
+    run.boot = mu_sim_job_boot(sim, run.node);
+    run.resource = mu_arena_strdup(&sim->world.arena, run.resource);
+    sim->jobs.runs[sim->jobs.runs_count] = run;
+    return &sim->jobs.runs[sim->jobs.runs_count++];
+}
+
+void
+mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *name, uint32_t parts)
+{
+    struct mu_sim_job_run *run = run_find(sim, wanted.number);
+    int64_t duration_us_max = sim->jobs.has_loads && parts >= 20 ? SHORT_US : 6000000;
+    uint32_t node = wanted.node;
 
     if (run) {
-        if (run->node != node || run->boot != sim->nodes[node].boots_count) {
+        if (run->node != node || run->boot != mu_sim_job_boot(sim, node)) {
             mu_sim_fail(sim, "J1: run %" PRIu64 " begins on n%" PRIu32 ", and was on n%"
                              PRIu32, run->number, node, run->node);
         } else if (run->has_ended) {
@@ -295,30 +333,34 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
         }
         return;
     }
-    if (sim->jobs.runs_count == MU_SIM_RUNS_MAX) {
-        mu_sim_fail(sim, "J3: jobs are begun again and again");
-        return;
+    if (is_refused(node, wanted.job)) {
+        wanted.how = MU_JOB_REFUSED; /* It never begins. */
+    } else {
+        mu_sim_story_tell(sim, node, "run %" PRIu64 " begins: %" PRIu64 ".%" PRIu32 " (%s)",
+                          wanted.number, wanted.job, wanted.part, name);
+        mu_check_jobs_begin(sim, &wanted);
     }
-    run = &sim->jobs.runs[sim->jobs.runs_count];
-    *run = (struct mu_sim_job_run){.number = effect->number,
-                                   .job = effect->run->job,
-                                   .part = effect->run->part,
-                                   .index = mu_job_task_index(effect->job, effect->run->part),
-                                   .is_once = effect->job->is_once,
-                                   .node = node,
-                                   .boot = sim->nodes[node].boots_count};
-    run->resource = mu_arena_strdup(&sim->world.arena, effect->job->resource);
-    if (is_refused(node, run->job)) {
-        run->how = MU_JOB_REFUSED; /* It never begins. */
-        sim->jobs.runs_count++;
+    run = run_add(sim, wanted);
+    if (run && run->how == MU_JOB_REFUSED) {
         end_later(sim, run, 1000, MU_JOB_REFUSED);
-        return;
+    } else if (run) {
+        end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 5000, duration_us_max),
+                  MU_JOB_EXITED);
     }
-    mu_sim_story_tell(sim, node, "run %" PRIu64 " begins: %" PRIu64 ".%" PRIu32 " (%s)",
-                      run->number, run->job, run->part, effect->job->name);
-    mu_check_jobs_begin(sim, run);
-    sim->jobs.runs_count++;
-    end_later(sim, run, mu_sim_world_draw_wide(prng, 5000, duration_us_max), MU_JOB_EXITED);
+}
+
+void
+mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *effect)
+{
+    const struct mu_sim_job_run run = {.number = effect->number,
+                                       .job = effect->run->job,
+                                       .part = effect->run->part,
+                                       .index = mu_job_task_index(effect->job, effect->run->part),
+                                       .is_once = effect->job->is_once,
+                                       .resource = effect->job->resource,
+                                       .node = node};
+
+    mu_sim_job_start(sim, run, effect->job->name, effect->job->parts);
 }
 
 void
@@ -327,6 +369,10 @@ mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number)
     struct mu_sim_job_run *run = run_find(sim, number);
 
     mu_sim_story_tell(sim, node, "run %" PRIu64 " is to stop", number);
+    /* Only an executor stops what it has not begun. The record keeps it from starting later. */
+    if (!run && node >= MU_SIM_REMOTE_FIRST) {
+        run = run_add(sim, (struct mu_sim_job_run){.number = number, .node = node, .resource = ""});
+    }
     if (run) {
         run->is_stopping = true;
         end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 1000, KILL_US),
@@ -343,7 +389,7 @@ mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_re
     for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
         const struct mu_sim_job_run *run = &sim->jobs.runs[i];
 
-        if (run->node == node && run->boot == sim->nodes[node].boots_count &&
+        if (run->node == node && run->boot == mu_sim_job_boot(sim, node) &&
             !run->has_ended && !run->is_stopping &&
             strcmp(run->resource, exec->op.resource) == 0) {
             mu_sim_fail(sim, "J6: n%" PRIu32 " stops %s before its run %" PRIu64, node,
@@ -360,6 +406,10 @@ mu_sim_job_taken(struct mu_sim *sim, uint32_t node, uint64_t number)
     if (!run || run->node != node || !run->has_ended) {
         mu_sim_fail(sim, "J3: n%" PRIu32 " takes the end of run %" PRIu64
                          ", which has none", node, number);
+        return;
+    }
+    /* An executor can keep an end while its node is fenced and the run is counted as lost. */
+    if (node >= MU_SIM_REMOTE_FIRST && run->boot != mu_sim_job_boot(sim, node)) {
         return;
     }
     run->is_taken = true;

@@ -16,6 +16,7 @@
 #include "base/prng.h"
 #include "job/job.h"
 #include "node/effect.h"
+#include "node/event.h"
 
 struct mu_sim;
 
@@ -32,6 +33,7 @@ struct mu_sim_job { /* A submission, or a word about one. */
     char series[16]; /* Empty: no schedule. */
     int64_t due_ms;
     bool is_once;
+    const char *resource; /* To which it is bound, or empty. */
     uint32_t parts;
     uint64_t after;  /* The job that the submission depends on; 0: none. */
     enum mu_job_after after_kind;
@@ -51,7 +53,7 @@ struct mu_sim_job_run {
     uint32_t part;
     uint32_t index; /* Of that part, as the user counts. */
     bool is_once;
-    uint32_t node;
+    uint32_t node; /* A machine of sim_remote.h. */
     uint64_t boot; /* Of that node. */
     const char *resource; /* To which its job is bound, or empty. */
     bool is_stopping;
@@ -87,6 +89,21 @@ void mu_sim_job_begin(struct mu_sim *sim, uint32_t node,
                       const struct mu_effect_job *effect);
 void mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number);
 void mu_sim_job_taken(struct mu_sim *sim, uint32_t node, uint64_t number);
+
+/* Starts a run of the job 'name' unless it was started. */
+void mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *name,
+                      uint32_t parts);
+
+/* Counts the boots of a machine; 0 while it has no power. */
+uint64_t mu_sim_job_boot(const struct mu_sim *sim, uint32_t node);
+
+/* Returns a random load report that lives as long as 'sim'. */
+struct mu_load *mu_sim_job_draw_load(struct mu_sim *sim);
+
+/* What daemon/job/remote_worker.c does on a remote machine (sim_remote_job.c). */
+void mu_sim_remote_job_receive(struct mu_sim *sim, uint32_t machine, struct mu_span payload);
+void mu_sim_remote_job_end(struct mu_sim *sim, uint32_t machine,
+                           const struct mu_event_job_end *end);
 
 /* Checks that no run still depends on the primitive that 'exec' stops. */
 void mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node,

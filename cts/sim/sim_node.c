@@ -119,6 +119,7 @@ forget_daemon(struct mu_sim *sim, uint32_t node)
     mu_sim_disk_crash(sim, node);
     mu_sim_client_lost(sim, node);
     mu_sim_guard_daemon_lost(sim, node);
+    mu_sim_remote_member_lost(sim, node);
 }
 
 void
@@ -189,6 +190,7 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     event.boot.watchdog_ms = sim->options.watchdog_ms;
     event.boot.feature_level = self->feature_level;
     mu_sim_agent_moved(sim, node, &event.boot);
+    mu_sim_remote_moved(sim, node, &event.boot.moved, &event.boot.moved_count);
     mu_sim_disk_load(sim, node, &event.boot);
     mu_sim_story_tell(sim, node, "daemon starts, pid %" PRIu32 "%s", self->pid,
                       event.boot.is_damaged ? ", disk damaged" : "");
@@ -407,6 +409,17 @@ perform_exit(struct mu_sim *sim, uint32_t node, int exit_code)
     }
 }
 
+static void
+perform_trace(struct mu_sim *sim, uint32_t node, const struct mu_trace *trace)
+{
+    if (trace->level == MU_TRACE_DEBUG) {
+        mu_sim_story_detail(sim, node, "  %s", trace->text);
+    } else {
+        mu_sim_story_tell(sim, node, "  %s", trace->text);
+    }
+    mu_check_remote_trace(sim, trace);
+}
+
 /* Performs one effect. */
 static void
 perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
@@ -419,10 +432,13 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_EXEC:
         mu_sim_story_mix(&sim->story, effect->exec.exec_id);
         mu_sim_job_check_exec(sim, node, &effect->exec);
-        mu_sim_agent_exec(sim, node, &effect->exec);
+        if (!mu_sim_remote_exec(sim, node, &effect->exec)) {
+            mu_sim_agent_exec(sim, node, &effect->exec);
+        }
         break;
     case MU_EFFECT_KILL:
         mu_sim_agent_kill(sim, node, effect->kill_exec_id);
+        mu_sim_remote_kill(sim, node, effect->kill_exec_id);
         break;
     case MU_EFFECT_PERSIST:
         mu_sim_disk_persist(sim, node, &effect->persist);
@@ -433,7 +449,13 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_NODE_QUERY:
     case MU_EFFECT_NODE_REPLY:
     case MU_EFFECT_JOBS_APPLIED:
+    case MU_EFFECT_LINK_ASK:
     case MU_EFFECT_CHANGED:
+        break;
+    case MU_EFFECT_LINK_OPEN:
+    case MU_EFFECT_LINK_SEND:
+    case MU_EFFECT_LINK_CLOSE:
+        mu_sim_link_perform(sim, node, effect);
         break;
     case MU_EFFECT_JOB_BEGIN:
         mu_sim_job_begin(sim, node, &effect->job);
@@ -445,11 +467,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         mu_sim_job_taken(sim, node, effect->job.number);
         break;
     case MU_EFFECT_TRACE:
-        if (effect->trace.level == MU_TRACE_DEBUG) {
-            mu_sim_story_detail(sim, node, "  %s", effect->trace.text);
-        } else {
-            mu_sim_story_tell(sim, node, "  %s", effect->trace.text);
-        }
+        perform_trace(sim, node, &effect->trace);
         break;
     case MU_EFFECT_WATCHDOG:
         perform_watchdog(sim, node, effect->watchdog_feed);
@@ -577,6 +595,8 @@ note_event(struct mu_sim *sim, uint32_t node, const struct mu_event *event)
     case MU_EVENT_GUARD_LINK:
     case MU_EVENT_GUARD_REPORT:
     case MU_EVENT_LOAD:
+    case MU_EVENT_REMOTE_QUERY:
+    case MU_EVENT_LINK:
         break;
     }
 }

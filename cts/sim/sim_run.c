@@ -19,6 +19,10 @@ enum {
     MIGRATION_SCENE = 12,
     LATER_SEED = 500000,
     JOBS_SEED = 1000000,
+    REMOTE_LATE_SEED = 2000, /* From here to LATER_SEED, one in REMOTE_STRIDE has remote nodes. */
+    REMOTE_STRIDE = 13,
+    REMOTE_SEED = 6000000, /* All of these have remote nodes. */
+    REMOTE_SEEDS = 1000000,
     JOB_OPTIONS_SEED = 8000000, /* These, and the upgrades, use the options of jobs. */
     JOB_OPTIONS_SEEDS = 1000000,
     LOADS_SEED = 8500000, /* The rest of them also report loads. */
@@ -100,6 +104,13 @@ draw_drill(struct mu_prng *prng, struct mu_sim_options *options)
     }
 }
 
+static bool
+has_remotes(uint64_t seed)
+{
+    return seed - REMOTE_SEED < REMOTE_SEEDS ||
+           (seed >= REMOTE_LATE_SEED && seed < LATER_SEED && (seed + 1) % REMOTE_STRIDE == 0);
+}
+
 void
 mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
 {
@@ -135,6 +146,9 @@ mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
     draw_scene(&prng, seed, &options);
     if (seed >= VOTES_SEED && seed < UPGRADES_SEED) {
         draw_drill(&prng, &options);
+    }
+    if (has_remotes(seed)) {
+        mu_sim_remote_draw(&prng, &options, seed >= MU_SIM_THOUSAND_SEED);
     }
     *ret_options = options;
 }
@@ -206,6 +220,9 @@ upgrades_init(struct mu_sim *sim)
 static bool
 has_jobs(const struct mu_sim_options *options)
 {
+    if (options->remotes_count > 0) {
+        return options->seed % 2 == 0;
+    }
     return options->drill != MU_SIM_DRILL_SURVIVOR &&
            (is_mixed(options->seed) ? options->seed % 3 == 0 : options->seed >= JOBS_SEED);
 }
@@ -230,12 +247,15 @@ prepare(struct mu_sim *sim)
         (sim->options.drill == MU_SIM_DRILL_VERDICT && sim->options.seed % 5 == 0)) {
         mu_sim_partial_init(sim);
     }
+    if (sim->options.remotes_count > 0) {
+        mu_sim_remote_init(sim);
+    }
     mu_sim_config_init(sim);
     mu_sim_faults_init(sim, sim->options.faults_count, sim->options.faults_us);
     if (sim->options.scene) {
         mu_sim_scenes_init(sim, sim->options.scene, sim->options.scene_us);
     }
-    if (sim->options.drill == MU_SIM_DRILL_LEASE) {
+    if (sim->options.has_guards) {
         mu_sim_lease_init(sim);
     }
     mu_sim_client_init(sim, sim->options.changes_count, sim->options.faults_us);
@@ -245,9 +265,11 @@ prepare(struct mu_sim *sim)
                                 sim->options.seed >= UPGRADES_SEED;
         sim->jobs.has_loads = sim->options.seed >= LOADS_SEED &&
                               sim->options.seed < JOB_OPTIONS_SEED + JOB_OPTIONS_SEEDS;
+        sim->jobs.has_loads |= sim->remotes.machines && sim->options.seed % 4 == 0;
         mu_sim_job_init(sim, sim->options.faults_us);
     }
-    if (sim->options.seed >= UPGRADES_SEED) {
+    if (sim->options.seed >= UPGRADES_SEED ||
+        (sim->remotes.machines && !sim->options.has_guards && sim->options.seed % 16 == 0)) {
         upgrades_init(sim);
     }
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
@@ -274,6 +296,7 @@ on_heal(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     mu_sim_faults_heal(sim);
     mu_sim_lease_heal(sim);
+    mu_sim_remote_heal(sim);
     mu_check_live_begin(sim);
 }
 
@@ -294,7 +317,7 @@ mu_sim_run_until(struct mu_sim *sim, int64_t until_us)
            sim->world.heap[0].at_us <= until_us) {
         (void)mu_sim_world_next(&sim->world, &event); /* There is one. */
         event.handler(sim, &event);
-        if (sim->world.done_count > EVENTS_MAX) {
+        if (sim->world.done_count > EVENTS_MAX + sim->options.remotes_count * (EVENTS_MAX / 500)) {
             mu_sim_fail(sim, "S15: too much happens");
         }
     }
@@ -311,6 +334,7 @@ mu_sim_done(struct mu_sim *sim)
         sim->nodes[node].core = NULL;
     }
     mu_sim_guard_done(sim);
+    mu_sim_remote_done(sim);
     mu_arena_done(&sim->checks.scratch);
     mu_sim_world_done(&sim->world);
 }

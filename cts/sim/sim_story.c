@@ -155,6 +155,8 @@ mu_sim_story_event(struct mu_sim *sim, uint32_t node,
     case MU_EVENT_GUARD_LINK:
     case MU_EVENT_GUARD_REPORT:
     case MU_EVENT_LOAD:
+    case MU_EVENT_REMOTE_QUERY:
+    case MU_EVENT_LINK:
         break; /* Told by those who caused it. */
     }
 }

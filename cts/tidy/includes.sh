@@ -14,7 +14,8 @@ complain() {
     status=1
 }
 
-for layer in base doc wire guard load model sched explain whatif job replica alert node show api crm; do
+for layer in base doc wire guard load model sched explain whatif job remote replica alert node show api \
+    crm; do
     [ -d "lib/$layer" ] || continue
     case $layer in
     base) known='base' ;;
@@ -28,11 +29,12 @@ for layer in base doc wire guard load model sched explain whatif job replica ale
     whatif) known='base load wire guard model sched explain whatif' ;;
     crm) known='base load wire guard doc model job crm' ;;
     job) known='base load wire model job' ;;
+    remote) known='base load wire model job remote' ;;
     replica) known='base load guard doc wire model sched job replica' ;;
     alert) known='base guard doc wire model replica alert' ;;
-    node) known='base load guard doc wire model sched job replica node' ;;
+    node) known='base load guard doc wire model sched job remote replica node' ;;
     show) known='base load guard doc wire model sched explain whatif job replica alert node show' ;;
-    api) known='base load guard doc wire model job replica node show api' ;;
+    api) known='base load guard doc wire model job remote replica node show api' ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do
         # shellcheck disable=SC2013  # names of headers hold no blanks

@@ -91,16 +91,6 @@ class TextTest(OnFile):
             for fault in ('"power": pcmk_off_timeout=soon', '"mail": invalid value "soon" for timeout'):
                 self.assertEqual(output.count(fault), 1, output)
 
-    def test_what_is_not_run_yet_is_said(self):
-        said = self.load(
-            '<resources><primitive id="far" class="ocf" provider="pacemaker" '
-            'type="remote"/><bundle id="box"><podman image="web:1"/></bundle>'
-            "</resources>\n")
-        self.assertIn('"far" will not be started', said)
-        self.assertIn('"box" will not be started', said)
-        self.assertIn("remote nodes are not supported", self.good("why", "far"))
-        self.assertIn("bundles are not supported", self.good("why", "box"))
-
     def test_services_that_are_not_installed_are_told(self):
         for agent in ("ocf:heartbeat:nosuch", "lsb:nosuch", "systemd:nosuch",
                       "service:nosuch", "stonith::fence_nosuch"):
@@ -110,10 +100,10 @@ class TextTest(OnFile):
                 self.assertIn(agent.replace("::", ":") + " is not installed on this node", said)
 
     def test_a_finding_is_told_once(self):
-        self.load("primitive far ocf:pacemaker:remote server=192.0.2.1\n"
+        self.load("primitive far ocf:pacemaker:remote\nclone fars far\n"
                   "property dc-deadtime=2min\n")
         said = self.run_tool("check").stdout
-        for part in ("remote nodes are not supported", "dc-deadtime"):
+        for part in ("it cannot be cloned", "dc-deadtime"):
             self.assertEqual(said.count(part), 1, said)
 
     def test_words_of_pcs_are_answered_with_ours(self):

@@ -42,11 +42,14 @@ class OnShadow(unittest.TestCase):
         return done.stdout
 
     def test_a_simulation_creates_the_status_that_crm_mon_shows(self):
-        self.assertIn("* Start      web:1   (  west )\n", self.call("crm_simulate -LS -u east -u west"))
+        self.assertIn("* Start      web:1            (  west )\n", self.call("crm_simulate -LS -u east -u west"))
         cib = ET.parse(self.shadow).getroot()
         self.assertEqual([node.get("uname") for node in cib.iter("node")], ["EAST", "west"])
-        self.assertEqual((cib.get("epoch"), cib.get("num_updates")), ("2", "6"))
-        self.assertEqual([(op.get("id"), op.get("operation"), op.get("call-id")) for op in cib.iter("lrm_rsc_op")],
+        self.assertEqual([node.get("uname") for node in cib.iter("node_state") if node.get("remote_node")],
+                         ["box-0", "box-1"])
+        self.assertEqual((cib.get("epoch"), cib.get("num_updates")), ("2", "26"))
+        self.assertEqual([(op.get("id"), op.get("operation"), op.get("call-id"))
+                          for op in cib.iterfind(".//lrm_resource[@id='web']/lrm_rsc_op")],
                          [("web_last_0", "start", "2")] * 2)
         self.assertIn("* Started: [ EAST ]\n", self.call("crm_mon -1 --node hall"))
         self.assertIn("* Started: [ west ]\n", self.call("crm_mon -1 --node WEST --resource web:1"))

@@ -493,11 +493,20 @@ static bool
 has_drop_in(const char *unit)
 {
     char path[128];
-    struct stat status;
+    char text[256] = "";
+    FILE *file;
 
     snprintf(path, sizeof(path), "%s/%s.service.d/50-muster.conf", stage.folder,
              unit);
-    return stat(path, &status) == 0;
+    file = fopen(path, "re");
+    if (!file) {
+        return false;
+    }
+    ck_assert_uint_gt(fread(text, 1, sizeof(text) - 1, file), 0);
+    (void)fclose(file);
+    /* At a shutdown, either daemon stops the unit before systemd does. */
+    ck_assert_ptr_nonnull(strstr(text, "\nBefore=musterd.service muster-remoted.service\n"));
+    return true;
 }
 
 /* What the cluster does not run any more is nobody's but the administrator's:

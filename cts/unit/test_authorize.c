@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "api/authorize.h"
+#include "api/remote_pace.h"
 #include "api/request.h"
+#include "api/schedule_remote.h"
 #include "base/text.h"
 
 #define DUMMY(id) "<primitive id='" id "' class='ocf' provider='heartbeat' type='Dummy'/>"
@@ -242,6 +244,182 @@ START_TEST(groups_grant_rights)
 }
 END_TEST
 
+#define SET(node, name) ASK("attribute", ", \"node\": \"" node "\", \"name\": \"" name "\"")
+
+static const struct {
+    const char *asker;
+    const char *request;
+    int result;
+} remote_cases[] = {
+    {"w1", ASK("status", ""), 0},
+    {"w1", SET("w1", "master-db"), 0},
+    {"w1", SET("w1", "#health-disk"), 0},
+    {"w1", ASK("cleanup", ", \"node\": \"w1\""), 0},
+    {"w1", SET("w1", "#lease"), -EPERM},
+    {"w1", SET("n1", "master-db"), -EPERM},
+    {"w1", SET("w1", "\\u001b[2J"), -EINVAL},
+    {"w1", ASK("cleanup", ""), -EPERM},
+    {"w1", ASK("cleanup", ", \"node\": \"w1\", \"name\": \"fencing\""), -EPERM},
+    {"w1", ASK("fail", ", \"node\": \"n1\", \"resource\": \"db\""), -EPERM},
+    {"w1", ASK("confirm", ", \"node\": \"n1\""), -EPERM},
+    {"w1", ASK("fence-release", ""), -EPERM},
+    {"w1", ASK("force-start", ""), -EPERM},
+    {"w1", ASK("alert-test", ""), -EPERM},
+    {"w1", ASK("fence", ", \"node\": \"w1\""), -EPERM},
+    {"w1", ASK("config", ", \"xml\": \"<configuration/>\""), -EPERM},
+    {"w1", ASK("ticket", ", \"name\": \"t\", \"value\": \"granted\""), -EPERM},
+    {"w1", ASK("state", ""), -EPERM},
+    {"w1", ASK("job-word", ", \"id\": 1, \"word\": \"cancel\""), -EPERM},
+    {"w1", QUERY(""), -EPERM},
+    {"box-0", SET("n1", "master-db"), 0},
+    {"box-0", SET("n1", "db-last-committed"), 0},
+    {"box-0", SET("n1", "standby"), -EPERM},
+    {"box-0", SET("n1", "master-web"), -EPERM},
+    {"box-0", SET("w1", "master-db"), -EPERM},
+};
+
+/* The container of box-0 runs on n1. */
+static void
+remote_configure(bool has_acls)
+{
+    const char *xml = config_make(
+        has_acls, "<primitive id='w1' class='ocf' provider='pacemaker' type='remote'/>"
+                  "<bundle id='box'><podman image='i'/><network control-port='3122'/>"
+                  "<meta_attributes id='m'>"
+                  "<nvpair id='t' name='container-attribute-target' value='host'/>"
+                  "</meta_attributes>" DUMMY("db") "</bundle>");
+    const struct mu_state_history started = {
+        .node_id = 1,
+        .op = {.resource = "box-podman-0", .name = "start"},
+        .agent = {.class_name = "ocf", .provider = "heartbeat", .type = "podman"}};
+    const struct mu_span span = {(const unsigned char *)xml, strlen(xml)};
+
+    ck_assert_int_eq(mu_state_set_config(&state, span, &err), 0);
+    (void)mu_state_add_node(&state, 1, "n1");
+    (void)mu_state_add_node(&state, 2, "w1");
+    mu_state_put_history(&state, &started)->exit_reason = "";
+}
+
+static int
+remote_authorize(const char *node, bool is_root, const char *request)
+{
+    struct mu_api_credentials who;
+
+    mu_credentials_make_remote(
+        node, &(struct mu_ask){.is_root = is_root, .may_change = true, .user = "root"}, &who);
+    ck_assert(!mu_authorize_is_job_owner(&who, &(struct mu_job){.user = "root"}));
+    return authorize(&who, json_loads(request, 0, NULL));
+}
+
+START_TEST(a_remote_node_changes_only_its_own_status)
+{
+    remote_configure(_i % 2);
+    ck_assert_int_eq(
+        remote_authorize(remote_cases[_i / 2].asker, true, remote_cases[_i / 2].request),
+        remote_cases[_i / 2].result);
+    ck_assert_int_eq(remote_authorize("w1", false, ASK("status", "")), _i % 2 ? -EACCES : 0);
+}
+END_TEST
+
+START_TEST(the_attributes_of_a_remote_node_are_bounded)
+{
+    static const char request[] =
+        ASK("attribute", ", \"node\": \"w1\", \"name\": \"%d\", \"value\": \"%0*d\"");
+    int count = 0;
+
+    remote_configure(false);
+    ck_assert_int_eq(remote_authorize("w1", true, mu_text_make(&arena, request, 0, 5000, 0)),
+                     -E2BIG);
+    while (count < 1000 &&
+           remote_authorize("w1", true, mu_text_make(&arena, request, count, 1, 0)) == 0) {
+        (void)mu_state_set_attribute(&state, mu_state_get_node(&state, 2), change.name, "0");
+        count++;
+    }
+    ck_assert_int_eq(count, 512);
+    ck_assert_int_eq(remote_authorize("w1", true, mu_text_make(&arena, request, 0, 1, 1)), 0);
+}
+END_TEST
+
+START_TEST(a_change_names_the_remote_node_that_it_comes_from)
+{
+    remote_configure(false);
+    ck_assert_int_eq(remote_authorize("box-0", true, SET("n1", "master-db")), 0);
+    ck_assert_uint_eq(change.remote_id, mu_state_remote_id("box-0"));
+}
+END_TEST
+
+START_TEST(only_reads_and_idempotent_changes_are_repeated)
+{
+    static const char *const repeated[] = {ASK("status", ""), SET("w1", "a"), SUBMIT, "nonsense"};
+    static const char *const once[] = {ASK("fail", ""), ASK("cleanup", ""), ASK("refresh", "")};
+
+    for (size_t i = 0; i < sizeof(repeated) / sizeof(repeated[0]); i++) {
+        ck_assert(mu_request_kind_is_repeatable(mu_request_kind_parse(repeated[i])));
+    }
+    for (size_t i = 0; i < sizeof(once) / sizeof(once[0]); i++) {
+        ck_assert(!mu_request_kind_is_repeatable(mu_request_kind_parse(once[i])));
+    }
+}
+END_TEST
+
+/* The node sends a change every 20 ms, and each discards the plan that is being computed. */
+START_TEST(the_changes_of_a_remote_node_leave_time_for_plans)
+{
+    static const int64_t PLAN_MS[] = {100, 2000, INT32_MAX};
+    static const uint64_t PLANS_MIN[] = {100, 20, 0};
+    struct mu_remote_pace pace = {0};
+    int64_t changed_ms = 0;
+
+    for (int64_t now_ms = 20; now_ms <= 60000; now_ms += 20) {
+        if (state.is_plan_dropped && now_ms - changed_ms >= PLAN_MS[_i]) {
+            state.is_plan_dropped = false;
+            state.plan_number++;
+        }
+        if (mu_remote_pace_admit(&pace, &state, (struct mu_instant){now_ms})) {
+            state.is_plan_dropped = true;
+            changed_ms = now_ms;
+        }
+        ck_assert_int_le(now_ms - changed_ms, MU_REMOTE_PACE_WAIT_MS);
+    }
+    ck_assert_uint_ge(state.plan_number, PLANS_MIN[_i]);
+}
+END_TEST
+
+/* The node has reported the schedule as active in both cases. */
+START_TEST(a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it)
+{
+    const char *xml = mu_text_make(
+        &arena,
+        "<configuration><crm_config/><nodes/><resources>"
+        "<primitive id='w1' class='ocf' provider='pacemaker' type='remote'/>"
+        "<primitive id='night' class='ocf' provider='muster' type='schedule'>"
+        "<instance_attributes id='i'><nvpair id='a' name='when' value='daily'/>"
+        "<nvpair id='b' name='command' value='true'/></instance_attributes></primitive>"
+        "</resources><constraints><rsc_location id='l' rsc='night' node='w1' score='%s'/>"
+        "</constraints></configuration>",
+        _i ? "-INFINITY" : "0");
+    const struct mu_state_history started = {
+        .node_id = 2,
+        .op = {.resource = "night", .name = "start"},
+        .agent = {.class_name = "ocf", .provider = "muster", .type = "schedule"}};
+    const struct mu_schedule_reader reader = {.arena = &arena, .err = &err};
+    json_t *request = json_pack("{s:s, s:{s:s, s:i, s:i}}", "request", "job-submit", "job",
+                                "series", "night", "uid", 0, "due_ms", 1000);
+    const struct mu_span span = {(const unsigned char *)xml, strlen(xml)};
+    struct mu_api_credentials who;
+    struct mu_job_entry entry;
+    int rc;
+
+    ck_assert_int_eq(mu_state_set_config(&state, span, &err), 0);
+    (void)mu_state_add_node(&state, 2, "w1");
+    mu_state_put_history(&state, &started)->exit_reason = "";
+    mu_credentials_make_remote("w1", &(struct mu_ask){.is_root = true, .user = "root"}, &who);
+    rc = mu_schedule_remote_read(&reader, &state, &who, request, &entry);
+    ck_assert_msg(rc == (_i ? -EPERM : 0), "%d: %s", rc, err.text);
+    json_decref(request);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -258,6 +436,14 @@ main(void)
     tcase_add_test(tcase, a_reader_cannot_get_the_raw_state);
     tcase_add_test(tcase, jobs_belong_to_their_owner_and_root);
     tcase_add_test(tcase, groups_grant_rights);
+    tcase_add_loop_test(tcase, a_remote_node_changes_only_its_own_status, 0,
+                        (int)(2 * sizeof(remote_cases) / sizeof(remote_cases[0])));
+    tcase_add_test(tcase, the_attributes_of_a_remote_node_are_bounded);
+    tcase_add_test(tcase, a_change_names_the_remote_node_that_it_comes_from);
+    tcase_add_test(tcase, only_reads_and_idempotent_changes_are_repeated);
+    tcase_add_loop_test(tcase, the_changes_of_a_remote_node_leave_time_for_plans, 0, 3);
+    tcase_add_loop_test(tcase, a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it,
+                        0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

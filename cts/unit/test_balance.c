@@ -179,6 +179,13 @@ START_TEST(the_remedy_for_a_missing_target_is_not_to_wait_in_vain)
 }
 END_TEST
 
+START_TEST(an_unclean_node_is_not_called_offline)
+{
+    world.snapshot = *mu_inject_node_lost(&world.arena, &world.snapshot, 2);
+    ck_assert_str_eq(decide()->nodes[2].state, "unclean");
+}
+END_TEST
+
 START_TEST(colocated_resources_move_together)
 {
     world_configure(&world, "colocation c inf: web ip\nrsc_defaults allow-migrate=true");
@@ -379,6 +386,7 @@ main(void)
     tcase_add_test(all, nothing_moves_in_a_troubled_cluster);
     tcase_add_test(all, unknown_load_is_no_target);
     tcase_add_test(all, the_remedy_for_a_missing_target_is_not_to_wait_in_vain);
+    tcase_add_test(all, an_unclean_node_is_not_called_offline);
     tcase_add_test(all, colocated_resources_move_together);
     tcase_add_test(all, the_target_needs_capacity);
     tcase_add_test(all, a_saturated_node_hides_demand);

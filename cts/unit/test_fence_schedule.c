@@ -7,9 +7,10 @@
 
 #include "base/text.h"
 #include "node/fence_schedule.h"
+#include "replica/fence.h"
 #include "replica/state.h"
 
-enum { HOUR_MS = 3600000 };
+enum { HOUR_MS = 3600000, NODES_COUNT = 300 };
 
 static struct mu_arena arena;
 static struct mu_arena config_arena;
@@ -81,6 +82,37 @@ START_TEST(a_busy_cluster_is_checked_later_and_sooner_after_a_fault)
 }
 END_TEST
 
+/* The daemon used to abort here, because each search of the list took 100 kB. */
+START_TEST(a_device_can_list_hundreds_of_nodes)
+{
+    static const char *const parameters[] = {"pcmk_host_list", "pcmk_host_map"};
+    const struct mu_fence_way *ways;
+    struct mu_text_buffer xml;
+    struct mu_arena small;
+
+    mu_text_buffer_init(&xml, &arena);
+    mu_text_buffer_add(&xml,
+                       "<configuration><crm_config/><nodes/><resources>"
+                       "<primitive id='power' class='stonith' type='fence_dummy'>"
+                       "<instance_attributes id='a'><nvpair id='p' name='%s' value='",
+                       parameters[_i]);
+    for (uint32_t id = 1; id <= NODES_COUNT; id++) {
+        (void)mu_state_add_node(&state, id, mu_text_make(&arena, "worker%u", id));
+        mu_text_buffer_add(&xml, "WORKER%u%s ", id, _i == 0 ? "" : ":a\\;b");
+    }
+    mu_text_buffer_add(&xml, "'/></instance_attributes></primitive></resources><constraints/>"
+                             "</configuration>");
+    ck_assert_int_eq(
+        mu_state_set_config(&state, (struct mu_span){(unsigned char *)xml.data, xml.length}, NULL),
+        0);
+    mu_arena_init(&small, 4096);
+    ck_assert_uint_eq(mu_fence_ways(&state, NODES_COUNT, &small, &ways), 1);
+    ck_assert_str_eq(ways[0].port, _i == 0 ? "worker300" : "a;b");
+    mu_arena_done(&small);
+    ck_assert(step(true, 1000).is_due);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -92,6 +124,7 @@ main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, devices_are_checked_at_the_interval_and_after_a_change);
     tcase_add_test(tcase, a_busy_cluster_is_checked_later_and_sooner_after_a_fault);
+    tcase_add_loop_test(tcase, a_device_can_list_hundreds_of_nodes, 0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -159,6 +159,56 @@ START_TEST(an_agent_matters_only_where_its_resource_may_run)
 }
 END_TEST
 
+/* Reads the CIB again, with 'text' inserted before 'mark'. */
+static void
+cib_extend(const char **xml, const char *mark, const char *text)
+{
+    const char *end = strstr(*xml, mark);
+
+    *xml = mu_text_make(&arena, "%.*s%s%s", (int)(end - *xml), *xml, text, end);
+    ck_assert_int_eq(mu_cib_status_read_cib(
+                         &arena, (struct mu_span){(const unsigned char *)*xml, strlen(*xml)}, 0,
+                         MU_CONFIG_LENIENT, &snapshot, NULL),
+                     0);
+    view = mu_finding_look(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
+}
+
+START_TEST(an_agent_does_not_matter_where_a_rule_bans_its_resource)
+{
+    const struct mu_machine_agent agent = {"ip", "there is no IPaddr2"};
+    const char *xml = cib;
+
+    cib_extend(&xml, "</constraints>",
+               "<rsc_location id='k' rsc='ip'><rule id='r' score='-INFINITY'><expression id='e' "
+               "attribute='#kind' operation='eq' value='cluster'/></rule></rsc_location>");
+    machines[0].agents = &agent;
+    machines[0].agents_count = 1;
+    judge();
+    ck_assert_int_eq(told("a", "cannot run"), 0);
+}
+END_TEST
+
+START_TEST(a_remote_node_without_a_device_must_be_armed)
+{
+    const char *xml = cib;
+    struct mu_status_node *nodes;
+    struct mu_status status;
+
+    cib_extend(&xml, "</cluster_property_set>", "<nvpair id='s' name='self-fencing' value='1'/>");
+    cib_extend(&xml, "</resources>",
+               "<primitive id='w' class='ocf' provider='pacemaker' type='remote'/>");
+    status = *snapshot->status;
+    status.nodes = nodes = mu_arena_copy(&arena, status.nodes, status.nodes_count * sizeof(*nodes));
+    snapshot->status = &status;
+    ck_assert_str_eq(nodes[2].name, "w");
+    nodes[2].remote_state = MU_REMOTE_STATE_ONLINE;
+    nodes[2].is_armed = _i == 1;
+    view.leases = mu_leases_make(&arena, snapshot, mu_votes_assume(&arena, &status));
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("w", "is not armed"), 1 - _i);
+}
+END_TEST
+
 START_TEST(an_alert_without_its_program_is_told_of)
 {
     const struct mu_machine_agent alert = {"mailer", "/bin/mailer does not exist"};
@@ -476,6 +526,8 @@ main(void)
     tcase_add_test(tcase, two_sound_machines_give_no_finding);
     tcase_add_test(tcase, self_fencing_depends_on_the_settings_of_each_machine);
     tcase_add_test(tcase, an_agent_matters_only_where_its_resource_may_run);
+    tcase_add_test(tcase, an_agent_does_not_matter_where_a_rule_bans_its_resource);
+    tcase_add_loop_test(tcase, a_remote_node_without_a_device_must_be_armed, 0, 2);
     tcase_add_test(tcase, an_alert_without_its_program_is_told_of);
     tcase_add_test(tcase, a_clock_that_is_off_is_worse_the_more_it_is_off);
     tcase_add_test(tcase, an_address_of_the_cluster_on_the_wrong_machine_is_found);

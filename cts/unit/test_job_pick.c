@@ -194,10 +194,24 @@ START_TEST(short_tasks_get_extra_slots)
 }
 END_TEST
 
+/* All runs of the table belong to 'node'. */
+static struct mu_job_prefetch
+prefetch_find(struct mu_job_prefetch_node node)
+{
+    uint64_t numbers[64];
+
+    ck_assert_uint_le(world.jobs.runs_count, 64);
+    for (uint32_t i = 0; i < world.jobs.runs_count; i++) {
+        numbers[node.runs_count++] = world.jobs.runs[i].number;
+    }
+    node.runs = numbers;
+    return mu_job_prefetch_find(&world.jobs, &node);
+}
+
 START_TEST(the_stock_of_tasks_follows_the_recent_rate)
 {
     uint64_t id = submit_plain("ann", 10000);
-    struct mu_job_prefetch_node node = {.id = 1, .life = 1, .cpus = 2};
+    struct mu_job_prefetch_node node = {.cpus = 2};
     uint32_t granted = 0;
 
     (void)world_add_measured_node(2000, 0);
@@ -206,12 +220,12 @@ START_TEST(the_stock_of_tasks_follows_the_recent_rate)
         granted = world_pick();
     }
     ck_assert_uint_eq(granted, 2 + 48);
-    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).surplus,
+    ck_assert_uint_eq(prefetch_find(node).surplus,
                       world.jobs.runs[2 + MU_JOB_PREFETCH_MIN].number);
     world_finish(id, granted);
     world.scene.wall_ms += 2000;
     ck_assert_uint_eq(world_pick(), 2 + MU_JOB_PREFETCH_MIN);
-    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).surplus, 0);
+    ck_assert_uint_eq(prefetch_find(node).surplus, 0);
 }
 END_TEST
 
@@ -235,26 +249,26 @@ END_TEST
 START_TEST(a_node_starts_extra_tasks_when_a_cpu_is_free)
 {
     uint64_t id = submit_plain("ann", 100);
-    struct mu_job_prefetch_node node = {.id = 1, .life = 1, .cpus = 2};
+    struct mu_job_prefetch_node node = {.cpus = 2};
     struct mu_job_prefetch prefetch;
     uint64_t first;
 
     (void)world_add_measured_node(2000, 0);
     ck_assert_uint_eq(pick_after_short_tasks(id), 6);
     first = world.jobs.runs[0].number;
-    prefetch = mu_job_prefetch_find(&world.jobs, &node);
+    prefetch = prefetch_find(node);
     ck_assert_uint_eq(prefetch.first, first + 2);
     ck_assert_uint_eq(prefetch.count, 4);
     node.started = first + 1;
     node.finished = &first;
     node.finished_count = 1;
-    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).first, first + 3);
+    ck_assert_uint_eq(prefetch_find(node).first, first + 3);
     node.cpus = 0;
-    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).count, 0);
+    ck_assert_uint_eq(prefetch_find(node).count, 0);
     node.cpus = 2;
     (void)submit_need("bob", 1, "cpu", 0); /* It must not wait behind them. */
     ck_assert_uint_eq(world_pick(), 1);
-    ck_assert_uint_eq(mu_job_prefetch_find(&world.jobs, &node).count, 0);
+    ck_assert_uint_eq(prefetch_find(node).count, 0);
 }
 END_TEST
 

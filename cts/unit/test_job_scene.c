@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "model/series_name.h"
 #include "replica/job_scene.h"
 
 static struct mu_arena arena;
@@ -153,7 +154,7 @@ START_TEST(measured_capacity_counts_unless_declared)
         reports[i].cpu_capacity_milli = 400;
         reports[i].memory_total_mib = 512;
     }
-    loads = (struct mu_loads){reports, 2};
+    loads = (struct mu_loads){.items = reports, .count = 2};
     ck_assert_int_eq(left(0, "cpu"), 4);
     ck_assert_int_eq(left(0, "memory"), 16);
     ck_assert_int_eq(left(1, "cpu"), 1);
@@ -192,14 +193,19 @@ END_TEST
 
 START_TEST(job_leaves_with_its_resource)
 {
-    const struct mu_job_run *run = mu_job_table_find_run(&state.jobs, run_make());
+    uint64_t number = run_make();
+    struct mu_job_entry entry;
 
-    ck_assert(!mu_job_scene_is_deserted(&state, run, "shop")); /* Nobody has looked. */
+    state.jobs.jobs[0].resource = "shop";
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 0); /* Not probed. */
     record(1, "start");
-    ck_assert(!mu_job_scene_is_deserted(&state, run, "shop"));
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 0);
     plan(MU_TASK_STOP, 1);
-    ck_assert(mu_job_scene_is_deserted(&state, run, "shop"));
-    ck_assert(!mu_job_scene_is_deserted(&state, run, ""));
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 1);
+    ck_assert_int_eq(entry.type, MU_JOB_ENTRY_STOP);
+    ck_assert_uint_eq(entry.number, number);
+    state.jobs.jobs[0].resource = "";
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &entry, 1), 0);
 }
 END_TEST
 
@@ -219,6 +225,20 @@ START_TEST(life_is_over_by_proof)
     ck_assert(!mu_job_scene_is_over(&state, 1, life));
     state.nodes[0].boot_id = "a, booted anew";
     ck_assert(mu_job_scene_is_over(&state, 1, life));
+}
+END_TEST
+
+START_TEST(unfenced_peer_is_the_reason_for_waiting)
+{
+    state.members_count = 1;
+    state.is_complete = false;
+    state.nodes[1].state = MU_NODE_STATE_UNCLEAN;
+    ck_assert_str_eq(mu_job_scene_make(&state, &loads, 1000, &scratch).obstacle,
+                     "node \"b\" has not been fenced; fix its fencing, or power it off and run "
+                     "\"muster node clearstate b\"");
+    state.nodes[1].state = MU_NODE_STATE_DOWN;
+    state.is_complete = true;
+    ck_assert_ptr_null(mu_job_scene_make(&state, &loads, 1000, &scratch).obstacle);
 }
 END_TEST
 
@@ -243,6 +263,22 @@ START_TEST(schedules_belong_to_the_configuration)
     ck_assert(!mu_job_scene_has_schedule(&state, "db@c"));
     ck_assert(!mu_job_scene_has_schedule(&state, "nightly"));
     ck_assert(!mu_job_scene_has_schedule(&state, "nightly@b"));
+}
+END_TEST
+
+START_TEST(series_name_is_split_at_the_node)
+{
+    char too_long[2 * MU_NAME_SIZE_MAX] = "";
+    struct mu_series_name name = mu_series_name_split(mu_series_name_join(&scratch, "db", "b"));
+
+    ck_assert_str_eq(name.resource, "db");
+    ck_assert_str_eq(name.node, "b");
+    name = mu_series_name_split(mu_series_name_join(&scratch, "db", ""));
+    ck_assert_str_eq(name.resource, "db");
+    ck_assert_ptr_null(name.node);
+    memset(too_long, 'x', sizeof(too_long) - 1);
+    name = mu_series_name_split(too_long);
+    ck_assert_str_eq(name.resource, "");
 }
 END_TEST
 
@@ -304,8 +340,10 @@ main(void)
     tcase_add_test(tcase, job_gives_way_to_a_start);
     tcase_add_test(tcase, job_leaves_with_its_resource);
     tcase_add_test(tcase, life_is_over_by_proof);
+    tcase_add_test(tcase, unfenced_peer_is_the_reason_for_waiting);
     tcase_add_test(tcase, limits_come_from_the_configuration);
     tcase_add_test(tcase, schedules_belong_to_the_configuration);
+    tcase_add_test(tcase, series_name_is_split_at_the_node);
     tcase_add_test(tcase, waiting_job_of_a_deleted_schedule_is_cancelled);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);

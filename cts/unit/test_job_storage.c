@@ -200,6 +200,29 @@ START_TEST(series_with_only_manual_runs_is_forgotten)
 }
 END_TEST
 
+START_TEST(result_that_is_stored_late_keeps_its_time)
+{
+    const struct mu_job_entry entry = {
+        .type = MU_JOB_ENTRY_SUBMIT,
+        .job = {.name = "late", .user = "root", .series = "", .node = "n2", .parts = 1}};
+    int64_t outage_end_ms;
+
+    (void)mu_sim_job_ask(sim, 2, &entry);
+    while (sim->jobs.runs_count == 0) {
+        run_for(1000);
+    }
+    mu_sim_node_power_off(sim, 1);
+    mu_sim_node_power_off(sim, 3);
+    run_for(100 * SECOND_US);
+    ck_assert(mu_core_has_run_ended(sim->nodes[2].core, &table_of(2)->runs[0]));
+    outage_end_ms = mu_core_get_state(sim->nodes[2].core)->wall_ms;
+    mu_sim_node_power_on(sim, 1);
+    run_for(60 * SECOND_US);
+    ck_assert_uint_gt(table_of(2)->ends_count, 0);
+    ck_assert_int_lt(table_of(2)->ends[0].ended_ms, outage_end_ms - 60000);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -215,6 +238,7 @@ main(void)
     tcase_add_test(tcase, job_that_a_downgrade_has_cancelled_stays_cancelled);
     tcase_add_test(tcase, restarted_daemon_adds_no_step_to_the_table_before_a_downgrade);
     tcase_add_test(tcase, series_with_only_manual_runs_is_forgotten);
+    tcase_add_test(tcase, result_that_is_stored_late_keeps_its_time);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -156,7 +156,7 @@ START_TEST(a_report_survives_the_wire_and_json)
 {
     struct mu_load load = example();
     struct mu_span bytes = mu_load_encode(&load, &arena);
-    json_t *json = mu_show_loads(&(struct mu_loads){&load, 1});
+    json_t *json = mu_show_loads(&(struct mu_loads){.items = &load, .count = 1});
     struct mu_load read;
 
     ck_assert(mu_load_decode(bytes, &arena, &read) && is_same(&read, &load));
@@ -198,7 +198,8 @@ START_TEST(an_unknown_figure_is_never_shown_as_zero)
     json_t *answer;
 
     load.node = "n1";
-    answer = json_pack("{s:o}", "nodes", mu_show_loads(&(struct mu_loads){&load, 1}));
+    answer = json_pack("{s:o}", "nodes",
+                       mu_show_loads(&(struct mu_loads){.items = &load, .count = 1}));
     ck_assert_ptr_null(mu_load_text_brief(first, &arena));
     mu_load_text_attach(status, answer);
     ck_assert_str_eq(mu_load_text_overload(first, &arena), "overloaded: cpu 90%, memory 30%");

@@ -12,6 +12,7 @@
 #include "cts/unit/stage.h"
 #include "daemon/load/census.h"
 #include "daemon/load/host.h"
+#include "replica/load_targets.h"
 #include "doc/doc.h"
 #include "sys/atomic_file.h"
 

@@ -920,6 +920,21 @@ START_TEST(a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline)
 }
 END_TEST
 
+START_TEST(the_lease_of_a_remote_node_is_checked_by_its_row)
+{
+    lease_setup(3, NULL, armed);
+    state.members_count = 1;
+    nodes[1].is_remote = true;
+    nodes[1].remote.lease_ms = 33000;
+    ck_assert_ptr_nonnull(strstr(lease_fault(), "the node is offline"));
+    nodes[1].executor_id = nodes[0].id;
+    ck_assert_ptr_nonnull(strstr(lease_fault(), "no usable watchdog"));
+    nodes[1].attributes_count = 0;
+    nodes[1].remote.lease_wait_ms = 48000;
+    ck_assert_str_eq(lease_fault(), "");
+}
+END_TEST
+
 START_TEST(a_cause_is_not_split_inside_parentheses)
 {
     const char *rest = "too few (witness: wrong key; install it; n2: no answer); wait";
@@ -1182,6 +1197,7 @@ main(void)
     tcase_add_test(tcase, a_cluster_is_healthy_only_while_all_nodes_are_armed);
     tcase_add_test(tcase, a_witness_is_unknown_until_a_guard_reports_on_it);
     tcase_add_test(tcase, a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline);
+    tcase_add_test(tcase, the_lease_of_a_remote_node_is_checked_by_its_row);
     tcase_add_test(tcase, a_cause_is_not_split_inside_parentheses);
     tcase_add_test(tcase, a_split_brain_does_not_say_how_the_node_was_fenced);
     tcase_add_test(tcase, the_survivor_of_two_nodes_is_disarmed_without_alarm);

@@ -67,6 +67,7 @@ add_remote_nodes(uint32_t count, enum mu_node_state node_state)
             mu_state_add_node(&state, REMOTE + i, mu_text_make(&scratch, "r%u", i));
 
         node->is_remote = true;
+        state.remotes_count++;
         node->executor_id = 2;
         node->state = node_state;
     }
@@ -270,7 +271,7 @@ START_TEST(a_view_neither_loses_nor_removes_a_remote_node)
 {
     apply_view(3);
     add_remote_nodes(2, MU_NODE_STATE_ACTIVE);
-    mu_state_get_node(&state, REMOTE + 1)->state = MU_NODE_STATE_DOWN;
+    mu_state_get_node(&state, REMOTE + 1)->state = MU_NODE_STATE_UNKNOWN;
     apply_view(2);
     ck_assert_int_eq(mu_state_find_node(&state, 3)->state, MU_NODE_STATE_UNCLEAN);
     ck_assert_int_eq(mu_state_find_node(&state, REMOTE)->state, MU_NODE_STATE_ACTIVE);

@@ -65,6 +65,36 @@ tests:
           - exp_labels: {severity: warning, node: b}
             exp_annotations:
               summary: 'Node b is offline.'
+  - name: many remote nodes are lost
+    interval: 1m
+    input_series:
+      - {series: 'ha_cluster_corosync_quorate{instance="a"}', values: '1x30'}
+      - {series: 'muster_remote_fencing_paused{instance="a"}', values: '0x10 1x20'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="w1",status="online",type="remote"}', values: '1x10 0x20'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="w2",status="online",type="remote"}', values: '1x10 0x20'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="w1",status="unclean",type="remote"}', values: '0x10 1x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: MusterRemoteFencingPaused}
+      - {eval_time: 17m, alertname: MusterNodeOffline}
+      - {eval_time: 17m, alertname: MusterNodeUnclean}
+      - eval_time: 17m
+        alertname: MusterRemoteNodesOffline
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: '2 remote nodes are offline; run "muster status".'
+      - eval_time: 17m
+        alertname: MusterRemoteNodesUnclean
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: '1 remote nodes are unclean and have not been fenced; run "muster status".'
+      - eval_time: 17m
+        alertname: MusterRemoteFencingPaused
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: 'Many remote nodes are unreachable and are not fenced; check the network, or run "muster fence release".'
   - name: a fail count
     interval: 1m
     input_series:

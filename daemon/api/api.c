@@ -294,7 +294,7 @@ void
 mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts)
 {
     json_t *found = json_loads(facts->facts, JSON_REJECT_DUPLICATES, NULL);
-    const json_t *missed = json_object_get(found, "missed");
+    const json_t *missed = facts->is_from_remote ? NULL : json_object_get(found, "missed");
     json_t *note = json_pack("{s:s, s:O?}", "node", facts->node, "facts", found);
     char *text = note ? json_dumps(note, JSON_COMPACT) : NULL;
 

@@ -41,19 +41,45 @@ answer_version(struct mu_api *api, const struct mu_api_call *call)
                              PACKAGE_VERSION));
 }
 
+/* The cached status names this node as the local one. */
+static void
+status_respond_remote(struct mu_api *api, const struct mu_api_call *call)
+{
+    size_t size = 0;
+    const char *text = mu_api_cache_status(api, &size);
+    json_t *answer = text ? json_loadb(text, size, 0, NULL) : NULL;
+    json_t *result = json_incref(json_object_get(answer, "result"));
+
+    json_decref(answer);
+    (void)json_object_set_new(json_object_get(result, "cluster"), "local",
+                              json_string(call->credentials->remote_node));
+    mu_api_respond(api, call->client, result);
+}
+
 static void
 answer_status(struct mu_api *api, const struct mu_api_call *call)
 {
     mu_api_sight_refresh(api);
-    mu_api_respond_text(api, call->client, mu_api_cache_status);
+    if (call->credentials->remote_node[0]) {
+        status_respond_remote(api, call);
+    } else {
+        mu_api_respond_text(api, call->client, mu_api_cache_status);
+    }
 }
 
 /* Asked by agents while they run: it must not cost a plan. */
 static void
 answer_nodes(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_respond(api, call->client,
-                   mu_show_nodes(mu_api_sight_facts(api), &api->scratch));
+    struct mu_sight sight = *mu_api_sight_facts(api);
+    const char *remote = call->credentials->remote_node;
+
+    if (remote[0]) {
+        const struct mu_state_node *node = mu_state_find_node_by_name(sight.state, remote);
+
+        sight.node_id = node ? node->id : 0;
+    }
+    mu_api_respond(api, call->client, mu_show_nodes(&sight, &api->scratch));
 }
 
 static void

@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "api/job_request.h"
+#include "api/schedule_remote.h"
 #include "base/text.h"
 #include "daemon/api/api_job_find.h"
 #include "job/job.h"
 #include "node/core.h"
+#include "sys/zone.h"
 
 static void
 refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
@@ -27,7 +29,8 @@ static bool
 is_admitted(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_errbuf err = {.text = ""};
-    int rc = mu_authorize_job_change(call->credentials, &err);
+    int rc = call->credentials->remote_node[0] ? 0
+                                               : mu_authorize_job_change(call->credentials, &err);
 
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
@@ -140,6 +143,25 @@ refuse_dropped(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
     }
 }
 
+static void
+remote_submit(struct mu_api *api, const struct mu_api_call *call)
+{
+    static const struct mu_api_credentials root = {.uid = 0, .user = "root"};
+    struct mu_errbuf err = {.text = ""};
+    const struct mu_schedule_reader reader = {
+        .arena = &api->scratch, .zones = &mu_zone_database, .err = &err};
+    const struct mu_state *state = mu_api_state(api);
+    struct mu_job_entry entry;
+    int rc = mu_schedule_remote_read(&reader, state, call->credentials, call->request, &entry);
+
+    rc = rc < 0 ? rc : mu_job_request_admit(state, &root, &api->scratch, &entry, &err);
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+    } else {
+        submit(api, call, &entry);
+    }
+}
+
 /* A submission, or a word about a job. */
 void
 mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
@@ -148,7 +170,14 @@ mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
     struct mu_job_entry entry;
     int rc;
 
-    if (!is_admitted(api, call) || !dependencies_settle(api, call, "after", MU_JOB_AFTER_SUCCESS) ||
+    if (!is_admitted(api, call)) {
+        return;
+    }
+    if (call->credentials->remote_node[0]) {
+        remote_submit(api, call);
+        return;
+    }
+    if (!dependencies_settle(api, call, "after", MU_JOB_AFTER_SUCCESS) ||
         !dependencies_settle(api, call, "after_failure", MU_JOB_AFTER_FAILURE) ||
         !dependencies_settle(api, call, "after_any", MU_JOB_AFTER_ANY)) {
         return;
@@ -199,7 +228,9 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
     if (answer_wait(api, call)) {
         return;
     }
-    for (size_t i = 0; i < MU_API_JOB_WAITERS_COUNT; i++) {
+    /* Remote nodes leave half of the places to local clients. */
+    for (size_t i = call->credentials->remote_node[0] ? MU_API_JOB_WAITERS_COUNT / 2 : 0;
+         i < MU_API_JOB_WAITERS_COUNT; i++) {
         if (api->job_waiters[i].client == 0) {
             api->job_waiters[i] =
                 (struct mu_api_job_waiter){call->client, (uint64_t)id, state->config_index};

@@ -73,6 +73,7 @@ jobs_render(struct mu_api *api, const struct mu_api_call *call,
         .query = query,
         .found = found,
         .loads = &loads,
+        .core = api->host.core(api->host.context),
         .is_paged = has_number(call, "above"),
         .above = number_of(call, "above") > 0 ? (uint64_t)number_of(call, "above") : 0,
         .schedule = json_string_value(json_object_get(call->request, "schedule")),
@@ -225,7 +226,9 @@ mu_api_job_output_changed(struct mu_api *api)
     for (uint32_t i = api->waiters_count; i-- > 0;) {
         struct mu_api_waiter waiter = api->waiters[i];
 
-        if (waiter.source_id != 0 && !mu_state_find_member(state, waiter.source_id)) {
+        if (waiter.source_id != 0 &&
+            !(mu_state_is_reachable(state, waiter.source_id) &&
+              mu_state_find_executor(state, waiter.source_id)->id == waiter.relay_id)) {
             mu_api_reply(api, &(struct mu_effect_reply){
                                   .request = waiter.request,
                                   .error = -EHOSTDOWN,
@@ -240,7 +243,9 @@ static void
 chunk_fetch(struct mu_api *api, const struct mu_api_call *call, struct source source)
 {
     const struct mu_state_node *node = mu_state_find_node(mu_api_state(api), source.node_id);
-    const struct mu_state_member *member = mu_state_find_member(mu_api_state(api), source.node_id);
+    const struct mu_state_node *relay = mu_state_find_executor(mu_api_state(api), source.node_id);
+    const struct mu_state_member *member =
+        relay ? mu_state_find_member(mu_api_state(api), relay->id) : NULL;
     json_int_t offset = number_of(call, "offset");
     struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_OUTPUT,
                                   .run = source.run,
@@ -263,6 +268,7 @@ chunk_fetch(struct mu_api *api, const struct mu_api_call *call, struct source so
     }
     api->waiters[api->waiters_count - 1].is_for_facts = true;
     api->waiters[api->waiters_count - 1].source_id = source.node_id;
+    api->waiters[api->waiters_count - 1].relay_id = relay->id;
 }
 
 void

@@ -19,7 +19,7 @@
 #include "base/text.h"
 #include "model/ringconf.h"
 #include "sys/atomic_file.h"
-#include "sys/spawn.h"
+#include "sys/self_destroy.h"
 
 enum { CONF_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
 
@@ -137,26 +137,6 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
     return error;
 }
 
-/* The command stops this daemon, so it runs outside of our unit. */
-static int
-destroy_spawn(bool is_with_all, struct mu_errbuf *err)
-{
-    const char *const argv[] = {"systemd-run", "--collect", "--unit=muster-destroy",
-                                "muster", "cluster", "destroy", "--yes", "--force",
-                                is_with_all ? "--after-all" : NULL, NULL};
-    const struct mu_spawn spawn = {
-        .argv = access("/run/systemd/system", F_OK) == 0 ? argv : argv + 3,
-        .options.group = MU_SPAWN_NEW_GROUP};
-    pid_t child = mu_spawn_start(&spawn, NULL);
-
-    if (child < 0) {
-        mu_errbuf_set(err, "cannot run \"%s\": %s", spawn.argv[0],
-                      strerror(-child));
-        return child;
-    }
-    return 0;
-}
-
 /* All daemons get here by the same message. */
 static int
 stop(const json_t *change, const char *name, struct mu_errbuf *err)
@@ -168,7 +148,7 @@ stop(const json_t *change, const char *name, struct mu_errbuf *err)
         return 0;
     }
     (void)kill(getpid(), SIGTERM);
-    return except && strcmp(except, name) != 0 ? destroy_spawn(true, err) : 0;
+    return except && strcmp(except, name) != 0 ? mu_self_destroy_spawn(true, NULL, err) : 0;
 }
 
 static int
@@ -232,7 +212,7 @@ mu_nodelist_change(const char *json, const char *name)
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (leaver) {
-        error = strcmp(leaver, name) == 0 ? destroy_spawn(false, &err) : 0;
+        error = strcmp(leaver, name) == 0 ? mu_self_destroy_spawn(false, NULL, &err) : 0;
     } else if (json_object_get(change, "stop")) {
         error = stop(change, name, &err);
     } else {

@@ -749,7 +749,7 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
     op->next = systemd->ops;
     systemd->ops = op;
     mu_loop_timer_init(&op->timer, systemd->config.loop, on_op_timer, op);
-    if (mu_agent_unit_name(unit, op->unit, sizeof(op->unit)) < 0) {
+    if (mu_unit_name_make(unit, op->unit, sizeof(op->unit)) < 0) {
         op_reason(op, "\"%s\" cannot be the name of a unit", unit);
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
         return op;

@@ -17,27 +17,6 @@ enum { PATH_SIZE = 512, TEXT_SIZE = 256, QUERY_MS_MAX = 300 };
 
 static const char drop_in_name[] = "50-muster.conf";
 
-int
-mu_agent_unit_name(const char *name, char *buffer, size_t size)
-{
-    static const char *const suffixes[] = {
-        ".service", ".socket", ".mount", ".path",  ".timer",
-        ".target",  ".swap",   ".slice", ".scope", ".automount",
-    };
-    const char *dot = strrchr(name, '.');
-    bool has_suffix = false;
-
-    for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++) {
-        has_suffix = has_suffix || (dot && strcmp(dot, suffixes[i]) == 0);
-    }
-    if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') ||
-        !mu_text_format(buffer, size, "%s%s", name,
-                        has_suffix ? "" : ".service")) {
-        return -EINVAL;
-    }
-    return 0;
-}
-
 bool
 mu_agent_unit_is_systemd_here(void)
 {
@@ -132,7 +111,7 @@ mu_agent_unit_take(const char *folder, const char *unit)
     }
     (void)mu_text_format(text, sizeof(text),
                          "# Written by musterd: the cluster manages this "
-                         "unit.\n[Unit]\nBefore=musterd.service\n%s",
+                         "unit.\n[Unit]\nBefore=musterd.service muster-remoted.service\n%s",
                          is_service ? "[Service]\nRestart=no\n" : "");
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd >= 0) {

@@ -14,6 +14,7 @@
 
 #include "base/arena.h"
 #include "base/attr.h"
+#include "model/unit_name.h"
 
 /* The settings of a unit that the cluster depends on. */
 struct mu_agent_unit_facts {
@@ -27,11 +28,6 @@ struct mu_agent_unit_facts {
  * for at most 300 ms in all. */
 void mu_agent_unit_query(struct mu_arena *arena,
                          struct mu_agent_unit_facts *units, size_t count);
-
-/* Writes the full name of a unit: "x" means x.service. -EINVAL when 'name'
- * cannot be one. */
-MU_NODISCARD int mu_agent_unit_name(const char *name, char *buffer,
-                                    size_t size);
 
 /* Tells whether systemd runs on this machine. */
 bool mu_agent_unit_is_systemd_here(void);

@@ -268,7 +268,8 @@ request_copy(struct mu_exec_op *op, const struct mu_exec_request *request)
                   pairs_size(request->meta, request->meta_count) +
                   text_size(request->provider) + text_size(request->type) +
                   text_size(request->op.resource) + text_size(request->op.name) +
-                  text_size(request->target) + text_size(request->target_port);
+                  text_size(request->target) + text_size(request->target_port) +
+                  text_size(request->replica_node) + request->replica_key.size;
     char *at;
 
     mu_assert(request->op.resource);
@@ -290,6 +291,11 @@ request_copy(struct mu_exec_op *op, const struct mu_exec_request *request)
     copy->op.name = text_pack(&at, request->op.name);
     copy->target = text_pack(&at, request->target);
     copy->target_port = text_pack(&at, request->target_port);
+    copy->replica_node = text_pack(&at, request->replica_node);
+    if (request->replica_key.size > 0) {
+        copy->replica_key.data = memcpy(at, request->replica_key.data, request->replica_key.size);
+        at += request->replica_key.size;
+    }
     mu_assert(at == (char *)op->memory + size);
 }
 

@@ -18,6 +18,7 @@
 #include "sys/agent_secret.h"
 #include "daemon/exec/agent_unit.h"
 #include "daemon/exec/exec_private.h"
+#include "daemon/exec/exec_replica.h"
 #include "model/status.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -279,14 +280,18 @@ static int
 command_make(struct mu_exec_op *op, struct mu_agent_command *ret_command,
              struct mu_errbuf *err)
 {
+    struct mu_exec_request request = op->request;
     struct mu_agent_context context = {.arena = &op->exec->arena,
                                        .host = &op->exec->config.host,
-                                       .request = &op->request,
+                                       .request = &request,
                                        .action = mu_exec_ocf_action(op),
                                        .marker = op->record.marker};
 
     switch (op->request.agent_class) {
     case MU_AGENT_OCF:
+        if (mu_exec_replica_prepare(context.arena, op->exec->config.run_folder, &request, err)) {
+            return -EIO;
+        }
         return mu_agent_ocf_command(&context, ret_command, err);
     case MU_AGENT_LSB:
     case MU_AGENT_SERVICE:

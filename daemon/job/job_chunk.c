@@ -39,3 +39,19 @@ mu_job_chunk_format(uint64_t offset, const unsigned char *bytes, int64_t size)
     memcpy(end, "\"}", 3);
     return text;
 }
+
+char *
+mu_job_chunk_reply(const char *path, uint64_t offset)
+{
+    unsigned char *bytes = malloc(MU_JOB_CHUNK_RING_SIZE);
+    int64_t size;
+    char *text;
+
+    if (!bytes) {
+        return NULL;
+    }
+    size = mu_job_chunk_read(path, &offset, bytes, MU_JOB_CHUNK_RING_SIZE);
+    text = mu_job_chunk_format(offset, bytes, size);
+    free(bytes);
+    return text;
+}

@@ -28,4 +28,7 @@ int64_t mu_job_chunk_read(const char *path, uint64_t *offset, unsigned char *byt
  * 'size' means that no output is kept. */
 char *mu_job_chunk_format(uint64_t offset, const unsigned char *bytes, int64_t size);
 
+/* Reads and formats as much as one node reply carries. */
+char *mu_job_chunk_reply(const char *path, uint64_t offset);
+
 #endif /* MU_DAEMON_JOB_JOB_CHUNK_H */

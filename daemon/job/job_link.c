@@ -11,14 +11,12 @@
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
 #include "daemon/job/job_run.h"
-#include "job/downgrade.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
 enum {
     WAITING_COUNT_MAX = 4096,
     ARENA_SIZE_MAX = 1 << 20,
-    PATIENCE_MS = 10 * 1000,
 };
 
 /* A wish of a client, as bytes. */
@@ -142,34 +140,13 @@ mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
 static void
 begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *node)
 {
-    const struct mu_job *job = effect->job;
-    struct mu_job_order order = {.number = effect->run->number,
-                                 .job = job->id,
-                                 .part = effect->run->part,
-                                 .parts = job->parts,
-                                 .index = mu_job_task_index(job, effect->run->part),
-                                 .cpu = mu_job_declared_need(job, "cpu"),
-                                 .memory_mib = mu_job_declared_need(job, "memory"),
-                                 .tries = effect->run->tries,
-                                 .due_ms = job->due_ms,
-                                 .limit_ms = job->limit_ms,
-                                 .patience_ms = PATIENCE_MS,
-                                 .node = node,
-                                 .name = job->name,
-                                 .user = job->user,
-                                 .schedule = job->resource[0] ? job->series : ""};
+    struct mu_job_order order;
     struct mu_arena arena;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    /* The parent refuses an order without a command; a run that has started goes on. */
-    if (mu_job_downgrade_has_lost_indexes(job)) {
-        order.spec = (struct mu_job_spec){.folder = "", .output = ""};
-    } else if (mu_job_spec_read(job->spec, &arena, &order.spec) < 0) { /* From a newer version. */
-        mu_log(MU_TRACE_ERROR,
-               "cannot run job %" PRIu64 ": cannot decode its "
-               "specification",
-               job->id);
-        order.spec = (struct mu_job_spec){.folder = "", .output = ""};
+    if (!mu_job_order_make(effect->job, effect->run, node, &arena, &order)) {
+        mu_log(MU_TRACE_ERROR, "cannot run job %" PRIu64 ": cannot decode its specification",
+               order.job);
     }
     mu_job_run_begin(link->runner, &order);
     mu_arena_done(&arena);
@@ -192,19 +169,10 @@ mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
 char *
 mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset)
 {
-    unsigned char *bytes = malloc(MU_JOB_CHUNK_RING_SIZE);
     char path[MU_JOB_RUN_PATH_SIZE];
-    int64_t size;
-    char *text;
 
-    if (!bytes) {
-        return NULL;
-    }
     mu_job_run_output_path(link->runner, number, path);
-    size = mu_job_chunk_read(path, &offset, bytes, MU_JOB_CHUNK_RING_SIZE);
-    text = mu_job_chunk_format(offset, bytes, size);
-    free(bytes);
-    return text;
+    return mu_job_chunk_reply(path, offset);
 }
 
 void

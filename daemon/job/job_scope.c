@@ -92,7 +92,7 @@ mu_job_scope_enter(const char *name, const char *description, uint64_t cpu_weigh
                                 "CPUWeight", "t", cpu_weight,
                                 "TasksMax", "t", UINT64_MAX,
                                 "CollectMode", "s", "inactive-or-failed",
-                                "Before", "as", 1, "musterd.service",
+                                "Before", "as", 2, "musterd.service", "muster-remoted.service",
                                 0);
     }
     if (rc >= 0) {

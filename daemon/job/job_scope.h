@@ -5,7 +5,7 @@
 /* Job scope: asks systemd to move the calling process into a transient scope.
  *
  * The scope is delegated, so the caller may create cgroups below it. It is not part of
- * musterd.service, and is stopped after that service when the node shuts down. systemd
+ * the daemon's unit, and is stopped after that unit when the node shuts down. systemd
  * discards it when it is empty. */
 
 #include <stdint.h>

@@ -240,7 +240,7 @@ fetch_start(struct transfer *transfer)
 
         chunk_deliver(transfer, text ? text : "");
         free(text);
-    } else if (source && mu_state_level(state) >= MU_FEATURE_JOB_TRANSFER &&
+    } else if (source && !source->is_remote && mu_state_level(state) >= MU_FEATURE_JOB_TRANSFER &&
                is_direct_usable(transfer->owner, source->id)) {
         transfer->source_id = source->id;
         query_send(transfer, MU_NODE_QUERY_JOB_TRANSFER);

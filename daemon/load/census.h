@@ -9,7 +9,7 @@
  * has waited for them. Like owner.h, this must not run in the event loop. */
 
 #include "base/vec.h"
-#include "daemon/load/target.h"
+#include "load/target.h"
 
 struct mu_load_process;
 

@@ -7,7 +7,7 @@
  * Reading the environment or command line of a process blocks while that process waits for a
  * device, so this must not run in the event loop. */
 
-#include "daemon/load/target.h"
+#include "load/target.h"
 
 struct mu_load_suspect {
     const char *directory; /* /proc/PID */

@@ -9,7 +9,6 @@
 #include "daemon/load/usage.h"
 #include "load/pace.h"
 #include "load/report.h"
-#include "replica/safety.h"
 #include "sys/clock.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
@@ -27,6 +26,7 @@ struct resources {
 struct mu_load_sampler {
     struct mu_load_sampler_config config;
     struct mu_loop_timer timer;
+    struct mu_load_context context; /* As of the newest sample. */
     struct mu_load_meter meter;
     struct mu_load load; /* The newest sample. */
     struct mu_arena sent_arena;
@@ -42,12 +42,10 @@ struct mu_load_sampler {
 static bool
 is_report_due(struct mu_load_sampler *sampler, const struct mu_load *load, struct mu_instant now)
 {
-    const struct mu_core *core = sampler->config.core;
-
     return mu_instant_is_due(sampler->heartbeat_due, now) ||
            (mu_load_is_news(&sampler->sent, load) &&
-            mu_load_pace_admit(&sampler->paid_until, now, mu_core_get_load_policy(core).hold_ms,
-                               mu_core_get_state(core)->members_count));
+            mu_load_pace_admit(&sampler->paid_until, now, sampler->context.policy.hold_ms,
+                               sampler->context.reporters_count));
 }
 
 static void
@@ -66,8 +64,7 @@ report(struct mu_load_sampler *sampler, struct mu_instant now)
     mu_arena_reset(&sampler->sent_arena);
     sampler->sent = mu_load_copy(&load, &sampler->sent_arena);
     sampler->heartbeat_due = mu_instant_after(now, MU_LOAD_HEARTBEAT_MS);
-    sampler->config.step(sampler->config.user,
-                         &(struct mu_event){.type = MU_EVENT_LOAD, .load = &load});
+    sampler->config.report(sampler->config.user, &load);
 }
 
 static void
@@ -89,43 +86,46 @@ on_usage(void *user, const struct mu_load_usage_result *result)
 static void
 resources_sample(struct mu_load_sampler *sampler, struct mu_instant now)
 {
-    const struct mu_core *core = sampler->config.core;
-    const struct mu_state *state = mu_core_get_state(core);
-    uint32_t node_id = mu_core_get_node_id(core);
     struct resources *resources = &sampler->resources;
     struct mu_load_pace pace = resources->pace;
     int64_t elapsed_ms = now.ms - resources->started.ms;
-    uint64_t sum;
+    uint64_t sum = sampler->context.targets_sum;
+    struct mu_load_targets targets;
+    struct mu_arena arena;
 
     if (resources->is_running && elapsed_ms > MU_LOAD_STALE_MS) {
         resources->count = 0;
     }
-    if (resources->is_running || mu_core_get_phase(core) != MU_CORE_ACTIVE) {
+    if (resources->is_running || !sampler->context.has_targets) {
         return;
     }
-    sum = mu_load_targets_sum(state, node_id);
-    pace.hold_ms = mu_core_get_load_policy(core).hold_ms;
+    pace.hold_ms = sampler->context.policy.hold_ms;
     pace.is_overloaded = mu_load_is_overloaded(&sampler->load);
     pace.is_changing |= sum != resources->targets_sum;
-    if (elapsed_ms >= mu_load_pace_resources_ms(&pace) &&
-        mu_load_usage_start(sampler->usage, state, node_id, mu_load_pace_smooth_ms(&pace))) {
+    if (elapsed_ms < mu_load_pace_resources_ms(&pace)) {
+        return;
+    }
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    targets = sampler->config.targets(sampler->config.user, &arena);
+    if (mu_load_usage_start(sampler->usage, &targets, sum, mu_load_pace_smooth_ms(&pace))) {
         resources->is_running = true;
         resources->targets_sum = sum;
         resources->started = now;
     }
+    mu_arena_done(&arena);
 }
 
 static void
 on_timer(void *user)
 {
     struct mu_load_sampler *sampler = user;
-    const struct mu_core *core = sampler->config.core;
     struct mu_load_counters counters = mu_load_host_read(&sampler->host);
 
     counters.at = mu_clock_now();
-    counters.has_jobs = mu_safety_has_runs(mu_core_get_state(core), mu_core_get_node_id(core));
+    sampler->context = sampler->config.context(sampler->config.user);
+    counters.has_jobs = sampler->context.has_jobs;
     mu_load_jobs_sample(&sampler->jobs, &counters);
-    sampler->load = mu_load_meter_take(&sampler->meter, &counters, mu_core_get_load_policy(core));
+    sampler->load = mu_load_meter_take(&sampler->meter, &counters, sampler->context.policy);
     resources_sample(sampler, counters.at);
     report(sampler, counters.at);
     mu_loop_timer_arm(&sampler->timer, mu_instant_after(counters.at, MU_LOAD_SAMPLE_MS));
@@ -134,6 +134,7 @@ on_timer(void *user)
 void
 mu_load_sampler_start(struct mu_load_sampler *sampler)
 {
+    sampler->heartbeat_due = mu_clock_now();
     mu_loop_timer_arm(&sampler->timer, mu_clock_now());
 }
 

@@ -139,15 +139,15 @@ on_ready(void *user, int fd, int events)
 }
 
 bool
-mu_load_usage_start(struct mu_load_usage *usage, const struct mu_state *state, uint32_t node_id,
-                    int64_t smooth_ms)
+mu_load_usage_start(struct mu_load_usage *usage, const struct mu_load_targets *targets,
+                    uint64_t targets_sum, int64_t smooth_ms)
 {
     if (usage->is_busy) {
         return false;
     }
     mu_arena_done(&usage->next.arena);
-    usage->next.targets = mu_load_targets_list(state, node_id, &usage->next.arena);
-    usage->next.targets_sum = mu_load_targets_sum(state, node_id);
+    usage->next.targets = mu_load_targets_copy(targets, &usage->next.arena);
+    usage->next.targets_sum = targets_sum;
     usage->smooth_ms = smooth_ms;
     (void)atomic_fetch_add(&usage->references, 1);
     usage->is_busy = mu_thread_start(thread_run, usage) == 0;

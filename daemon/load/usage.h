@@ -8,8 +8,8 @@
  *
  * Invariant: while a measurement runs, the event loop touches nothing of it. */
 
-#include "daemon/load/target.h"
 #include "load/load.h"
+#include "load/target.h"
 #include "sys/loop.h"
 
 /* Borrowed for the call that takes it. */
@@ -35,9 +35,9 @@ struct mu_load_usage *mu_load_usage_new(const struct mu_load_usage_config *confi
 /* Stores the history, unless a measurement still runs. Null is accepted. */
 void mu_load_usage_free(struct mu_load_usage *usage);
 
-/* Starts to measure the resources that are active on a node, and averages them over about
+/* Starts to measure 'targets', whose checksum is 'targets_sum', and averages them over about
  * 'smooth_ms'. Returns false if a measurement still runs, or none can be started. */
-bool mu_load_usage_start(struct mu_load_usage *usage, const struct mu_state *state,
-                         uint32_t node_id, int64_t smooth_ms);
+bool mu_load_usage_start(struct mu_load_usage *usage, const struct mu_load_targets *targets,
+                         uint64_t targets_sum, int64_t smooth_ms);
 
 #endif /* MU_DAEMON_LOAD_USAGE_H */

@@ -19,7 +19,7 @@ enum {
     /* For a device; the asker waits a little longer. */
     CHECK_MS_MAX = 20000,
 };
-static const size_t arena_size_max = 16 << 20;
+static const size_t arena_size_max = (size_t)1 << 30;
 
 struct mu_fence_checks {
     struct mu_exec *exec;
@@ -275,6 +275,7 @@ mu_fence_checks_begin(struct mu_fence_checks *checks,
                 way_check(check, &sight, &state->nodes[i], &ways[k]);
             }
         }
+        mu_arena_reset(&arena);
     }
     mu_arena_done(&arena);
     check_settle(check);

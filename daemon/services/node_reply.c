@@ -80,6 +80,14 @@ job_results_reply(const struct call *call)
     return NULL;
 }
 
+/* Only remote nodes are dismissed. */
+static char *
+dismiss_reply(const struct call *call)
+{
+    (void)call;
+    return strdup("{\"dismissed\": false}");
+}
+
 static char *(*const handlers[])(const struct call *call) = {
 #define QUERY(type, handler, name, argument, permission) handler##_reply,
 #include "api/node_query.def"
@@ -98,6 +106,7 @@ mu_node_reply_make(const struct mu_node_reply_context *context,
                err.text);
         return NULL;
     }
+    mu_query_relay_offer(context->relay, context->state, effect, &call.query);
     return mu_node_query_is_for(&call.query, context->node) ? handlers[call.query.type](&call)
                                                             : NULL;
 }

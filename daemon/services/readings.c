@@ -7,6 +7,7 @@
 
 #include "base/panic.h"
 #include "daemon/corosync/sensor.h"
+#include "replica/remotes.h"
 #include "sys/clock.h"
 
 enum { RETRY_MS = 2000 };
@@ -18,7 +19,7 @@ struct mu_readings_keeper {
     json_t *local;              /* The sensor's newest reading. */
     json_t *fencing;
     json_t *disks;
-    json_t *members; /* The incarnations of the active nodes, by name. */
+    json_t *members; /* The incarnations of the active members, by name. */
     int store_error;
     bool must_repeat; /* A new member has missed the last announcement. */
     uint64_t version;
@@ -116,9 +117,8 @@ mu_readings_update(struct mu_readings_keeper *keeper)
     json_t *fault;
     void *next;
 
-    for (uint32_t i = 0; is_active && i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-
+    for (const struct mu_state_node *node = is_active ? mu_remotes_next_voter(state, NULL) : NULL;
+         node; node = mu_remotes_next_voter(state, node)) {
         if (node->state == MU_NODE_STATE_ACTIVE) {
             (void)json_object_set_new(
                 members, node->name,

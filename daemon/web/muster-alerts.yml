@@ -19,13 +19,31 @@ groups:
         annotations:
           summary: 'No partition has quorum; see muster-recovery(7).'
       - alert: MusterNodeUnclean
-        expr: max without (instance, status, type) (ha_cluster_pacemaker_nodes{status="unclean"} and ignoring (node, status, type) ha_cluster_corosync_quorate == 1) == 1
+        expr: max without (instance, status, type) (ha_cluster_pacemaker_nodes{status="unclean", type!="remote"} and ignoring (node, status, type) ha_cluster_corosync_quorate == 1) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'Node {{ $labels.node }} is unclean and has not been fenced; run "muster status".'
+      - alert: MusterRemoteFencingPaused
+        expr: max without (instance) (muster_remote_fencing_paused and ha_cluster_corosync_quorate == 1) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Many remote nodes are unreachable and are not fenced; check the network, or run "muster fence release".'
+      - alert: MusterRemoteNodesUnclean
+        expr: max without (instance) (count without (node, status, type) (ha_cluster_pacemaker_nodes{status="unclean", type="remote"} == 1) and ha_cluster_corosync_quorate == 1) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} remote nodes are unclean and have not been fenced; run "muster status".'
+      - alert: MusterRemoteNodesOffline
+        expr: max without (instance) (count without (node, status, type) (ha_cluster_pacemaker_nodes{status="online", type="remote"} == 0) and ha_cluster_corosync_quorate == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} remote nodes are offline; run "muster status".'
       - alert: MusterNodeOffline
-        expr: min without (instance, status, type) (ha_cluster_pacemaker_nodes{status="online"} and ignoring (node, status, type) ha_cluster_corosync_quorate == 1) == 0
+        expr: min without (instance, status, type) (ha_cluster_pacemaker_nodes{status="online", type!="remote"} and ignoring (node, status, type) ha_cluster_corosync_quorate == 1) == 0
         for: 5m
         labels: {severity: warning}
         annotations:

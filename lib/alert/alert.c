@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/index.h"
 #include "base/panic.h"
 #include "base/phrase.h"
 #include "base/rows.h"
@@ -96,15 +97,14 @@ node_is_member(const struct mu_state_node *node, bool was_member)
     mu_unreachable();
 }
 
+/* Nodes are asked for in the order of their ids, as they are listed; '*at' moves along. */
 static bool
-was_member(const struct mu_alert_seen *seen, uint32_t node_id)
+was_member(const struct mu_alert_seen *seen, uint32_t node_id, uint32_t *at)
 {
-    for (uint32_t i = 0; i < seen->members_count; i++) {
-        if (seen->members[i] == node_id) {
-            return true;
-        }
+    while (*at < seen->members_count && seen->members[*at] < node_id) {
+        (*at)++;
     }
-    return false;
+    return *at < seen->members_count && seen->members[*at] == node_id;
 }
 
 struct mu_alert_event
@@ -128,9 +128,9 @@ look_at_nodes(struct look *look)
     uint32_t count = 0;
     bool is_changed = false;
 
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
+    for (uint32_t i = 0, at = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        bool was = was_member(seen, node->id);
+        bool was = was_member(seen, node->id, &at);
         bool is = node_is_member(node, was);
 
         if (is != was) {
@@ -151,11 +151,15 @@ look_at_nodes(struct look *look)
 /* ---- Fencing -------------------------------------------------------------- */
 
 static struct mu_alert_seen_fence
-seen_fence(const struct mu_alert_seen *seen, const struct mu_state_fence *fence)
+seen_fence(const struct mu_alert_seen *seen, const struct mu_state_fence *fence, uint32_t *next)
 {
-    for (uint32_t i = 0; i < seen->fences_count; i++) {
+    /* The order is as it was, so the search goes on after the last match. */
+    for (uint32_t k = 0; k < seen->fences_count; k++) {
+        uint32_t i = (*next + k) % seen->fences_count;
+
         if (seen->fences[i].op_id == fence->op_id &&
             seen->fences[i].asked_wall_ms == fence->asked_wall_ms) {
+            *next = i + 1;
             return seen->fences[i];
         }
     }
@@ -193,13 +197,15 @@ look_at_fences(struct look *look)
 {
     const struct mu_state *state = look->state;
     struct mu_alert_seen *seen = look->seen;
-    struct mu_alert_seen_fence fences[MU_STATE_FENCES_MAX];
+    struct mu_alert_seen_fence *fences =
+        mu_arena_new(look->arena, struct mu_alert_seen_fence, state->fences_count + 1);
+    uint32_t next = 0;
     uint32_t count = 0;
     bool is_changed = false;
 
     for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];
-        struct mu_alert_seen_fence before = seen_fence(seen, fence);
+        struct mu_alert_seen_fence before = seen_fence(seen, fence, &next);
         struct mu_alert_seen_fence now = before;
 
         now.is_done = fence->state == MU_FENCE_DONE;
@@ -212,9 +218,7 @@ look_at_fences(struct look *look)
         }
         is_changed = is_changed || now.rounds != before.rounds ||
                      now.is_done != before.is_done;
-        if (count < MU_STATE_FENCES_MAX) {
-            fences[count++] = now;
-        }
+        fences[count++] = now;
     }
     if (is_changed || count != seen->fences_count) {
         seen->fences =
@@ -240,43 +244,53 @@ tell_attribute(struct look *look, const struct mu_state_node *node,
 }
 
 /* Both lists are sorted by name. */
-static void
-look_at_attributes(struct look *look)
+struct mu_alert_events
+mu_alert_compare_attributes(const struct mu_alert_seen *seen, const struct mu_state_node *node,
+                            struct mu_pair **known, uint32_t *known_count, struct mu_arena *arena)
 {
-    const struct mu_state_node *node =
-        mu_state_find_node(look->state, look->node_id);
-    struct mu_alert_seen *seen = look->seen;
-    uint32_t count = node ? node->attributes_count : 0;
+    struct look look = {.arena = arena};
+    uint32_t count = node->attributes_count;
     uint32_t before = 0;
     uint32_t now = 0;
-    bool is_changed = false;
 
-    while (node && (now < count || before < seen->attributes_count)) {
-        const struct mu_pair *old = &seen->attributes[before];
-        const struct mu_pair *new = &node->attributes[now];
-        int order = now == count                       ? 1
-                    : before == seen->attributes_count ? -1
-                                                       : strcmp(new->name, old->name);
+    while (now < count || before < *known_count) {
+        int order = now == count             ? 1
+                    : before == *known_count ? -1
+                                             : strcmp(node->attributes[now].name,
+                                                      (*known)[before].name);
 
-        bool is_same = order == 0 && strcmp(new->value, old->value) == 0;
-
-        if (!is_same && seen->has_looked) {
-            tell_attribute(look, node, order > 0 ? old->name : new->name,
-                           order > 0 ? "" : new->value);
+        if (order > 0) {
+            tell_attribute(&look, node, (*known)[before].name, "");
+        } else if (order < 0 || strcmp(node->attributes[now].value, (*known)[before].value) != 0) {
+            tell_attribute(&look, node, node->attributes[now].name, node->attributes[now].value);
         }
-        is_changed = is_changed || !is_same;
         before += order >= 0;
         now += order <= 0;
     }
-    if (!is_changed) {
-        return;
+    if (look.events.count > 0) {
+        *known = mu_arena_new(seen->arena, struct mu_pair, count);
+        *known_count = count;
+        for (uint32_t i = 0; i < count; i++) {
+            (*known)[i] = (struct mu_pair){mu_arena_strdup(seen->arena, node->attributes[i].name),
+                                           mu_arena_strdup(seen->arena, node->attributes[i].value)};
+        }
     }
-    seen->attributes = mu_arena_new(seen->arena, struct mu_pair, count);
-    seen->attributes_count = count;
-    for (uint32_t i = 0; i < count; i++) {
-        seen->attributes[i] = (struct mu_pair){
-            mu_arena_strdup(seen->arena, node->attributes[i].name),
-            mu_arena_strdup(seen->arena, node->attributes[i].value)};
+    return (struct mu_alert_events){look.events.items, (uint32_t)look.events.count};
+}
+
+static void
+look_at_attributes(struct look *look)
+{
+    const struct mu_state_node *node = mu_state_find_node(look->state, look->node_id);
+    struct mu_alert_seen *seen = look->seen;
+    struct mu_alert_events events = {0};
+
+    if (node) {
+        events = mu_alert_compare_attributes(seen, node, &seen->attributes,
+                                             &seen->attributes_count, look->arena);
+    }
+    for (uint32_t i = 0; i < events.count && seen->has_looked; i++) {
+        emit(look, events.items[i]);
     }
 }
 
@@ -463,25 +477,27 @@ mu_alert_look(struct mu_alert_seen *seen, const struct mu_state *state,
 
 /* ---- How things stand ------------------------------------------------------- */
 
-static bool
-is_listed(const char *const *names, uint32_t count, const char *name)
+static struct mu_index
+index_of(struct mu_arena *arena, const char *const *names, uint32_t count)
 {
+    struct mu_index index;
+
+    mu_index_init(&index, arena);
     for (uint32_t i = 0; i < count; i++) {
-        if (strcmp(names[i], name) == 0) {
-            return true;
-        }
+        (void)mu_index_add(&index, names[i], i);
     }
-    return false;
+    return index;
 }
 
 static void
 compare_down(struct look *look, const struct mu_alert_stand *stand)
 {
     struct mu_alert_seen *seen = look->seen;
+    const struct mu_index known = index_of(look->arena, seen->down, seen->down_count);
     bool is_changed = stand->down_count != seen->down_count;
 
     for (uint32_t i = 0; i < stand->down_count; i++) {
-        if (!is_listed(seen->down, seen->down_count, stand->down[i].resource)) {
+        if (mu_index_find(&known, stand->down[i].resource) == MU_INDEX_NONE) {
             struct draft draft = draft_begin(look->arena);
 
             draft_text(&draft, "rsc", stand->down[i].resource);
@@ -581,10 +597,11 @@ static void
 compare_hazards(struct look *look, const struct mu_alert_stand *stand)
 {
     struct mu_alert_seen *seen = look->seen;
+    const struct mu_index known = index_of(look->arena, seen->hazards, seen->hazards_count);
     bool is_changed = stand->hazards_count != seen->hazards_count;
 
     for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        if (!is_listed(seen->hazards, seen->hazards_count, stand->hazards[i].id)) {
+        if (mu_index_find(&known, stand->hazards[i].id) == MU_INDEX_NONE) {
             struct draft draft = draft_begin(look->arena);
 
             draft_text(&draft, "desc", stand->hazards[i].text);

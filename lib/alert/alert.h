@@ -76,6 +76,7 @@ struct mu_alert_stand {
      * unmanaged. That begins no incident, but an open one is not over. */
     const char *const *unresolved;
     uint32_t unresolved_count;
+    const char *pause;       /* Why the fencing of remote nodes is paused; or null. */
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     const struct mu_alert_hazard *hazards;
     uint32_t hazards_count;
@@ -111,6 +112,12 @@ struct mu_alert_seen_vacant {
     bool is_told;
 };
 
+struct mu_alert_seen_remote {
+    uint32_t node_id;
+    struct mu_pair *attributes;
+    uint32_t attributes_count;
+};
+
 /* What this node has seen. All zeros but the arena: nothing yet. */
 struct mu_alert_seen {
     struct mu_arena *arena; /* Rows and strings. */
@@ -134,7 +141,16 @@ struct mu_alert_seen {
     uint32_t vacant_count;
     const char **hazards; /* Ids. */
     uint32_t hazards_count;
+    struct mu_alert_seen_remote *remotes; /* Sorted by id. They are not stored. */
+    uint32_t remotes_count;
 };
+
+/* Returns an event for each difference between the attributes of 'node' and '*known', which then
+ * becomes a copy of them on the arena of 'seen'. */
+struct mu_alert_events mu_alert_compare_attributes(const struct mu_alert_seen *seen,
+                                                   const struct mu_state_node *node,
+                                                   struct mu_pair **known, uint32_t *known_count,
+                                                   struct mu_arena *arena);
 
 /* Return the event for a change of membership, a fencing and an operation's result. */
 struct mu_alert_event mu_alert_describe_node(const struct mu_state_node *node,

@@ -3,11 +3,15 @@
 
 #include <string.h>
 
+#include "base/index.h"
+#include "base/name_ranges.h"
+#include "base/panic.h"
 #include "base/phrase.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "replica/feature.h"
+#include "replica/remotes.h"
 
 enum {
     /* How long a report waits for the outcome of the recovery. */
@@ -19,6 +23,7 @@ enum {
     /* How long the nodes may take to boot before a cold start is an outage. */
     START_MS = 60 * 1000,
     NAMED_FAULTS_MAX = 5,
+    NAMES_LENGTH_MAX = 120,
     NODE = 1U << MU_ALERT_NODE,
     FENCING = 1U << MU_ALERT_FENCING,
     RESOURCE = 1U << MU_ALERT_RESOURCE,
@@ -47,6 +52,8 @@ struct update {
     struct mu_arena *arena; /* Of the faults. */
     struct mu_arena *scratch;
     MU_VEC(struct mu_alert_event) events;
+    struct mu_index subjects[MU_ALERT_FAULT_TYPES_COUNT]; /* Of the first 'indexed' faults. */
+    uint32_t indexed;
 };
 
 /* ---- Finding faults ------------------------------------------------------------- */
@@ -58,6 +65,8 @@ has_quorum(const struct mu_state *state)
 }
 
 static const char start_subject[] = "start";
+/* No node has this name. */
+static const char pause_subject[] = "(paused)";
 /* In place of the incident of a reset, once that incident has ended. */
 static const char reported[] = "-";
 
@@ -133,17 +142,39 @@ mu_alert_incident_owner(const struct mu_state *state)
     return choose_owner(state, has_active_member(state));
 }
 
+/* Whoever removes a fault and then looks for one resets 'indexed'. */
+static struct mu_alert_fault *
+find_fault(struct update *update, enum mu_alert_fault_type type, const char *subject)
+{
+    struct mu_alert_incidents *all = update->incidents;
+    uint32_t at;
+
+    for (unsigned i = 0; update->indexed == 0 && i < MU_ALERT_FAULT_TYPES_COUNT; i++) {
+        mu_index_init(&update->subjects[i], update->scratch);
+    }
+    for (; update->indexed < all->faults_count; update->indexed++) {
+        const struct mu_alert_fault *one = &all->faults[update->indexed];
+
+        (void)mu_index_add(&update->subjects[one->type], one->subject, update->indexed);
+    }
+    at = mu_index_find(&update->subjects[type], subject);
+    if (at == MU_INDEX_NONE) {
+        return NULL;
+    }
+    mu_assert(all->faults);
+    return &all->faults[at];
+}
+
 /* Returns the fault if it is new and needs its text and facts, otherwise null. */
 static struct mu_alert_fault *
 raise_fault(struct update *update, enum mu_alert_fault_type type, const char *subject)
 {
     struct mu_alert_incidents *all = update->incidents;
+    struct mu_alert_fault *known = find_fault(update, type, subject);
 
-    for (uint32_t i = 0; i < all->faults_count; i++) {
-        if (all->faults[i].type == type && strcmp(all->faults[i].subject, subject) == 0) {
-            all->faults[i].cleared = MU_INSTANT_NEVER;
-            return NULL;
-        }
+    if (known) {
+        known->cleared = MU_INSTANT_NEVER;
+        return NULL;
     }
     MU_ROWS_ROOM(update->arena, all->faults, all->faults_count, all->faults_capacity);
     all->faults[all->faults_count] =
@@ -185,6 +216,17 @@ raise_plain(struct update *update, enum mu_alert_fault_type type, const char *su
     }
 }
 
+/* An empty remote node is lost without a fencing. The container of a guest stands for it. */
+static bool
+is_lost(const struct mu_state_node *node)
+{
+    if (!mu_state_is_voter(node) && node->remote.kind != MU_REMOTE_KIND_REMOTE) {
+        return node->state == MU_NODE_STATE_UNCLEAN && node->remote.kind == MU_REMOTE_KIND_GUEST;
+    }
+    return node->state == MU_NODE_STATE_UNCLEAN ||
+           (node->state == MU_NODE_STATE_DOWN && (node->was_fenced || node->remote.attempts > 0));
+}
+
 static void
 find_membership(struct update *update)
 {
@@ -196,10 +238,8 @@ find_membership(struct update *update)
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        bool is_lost = node->state == MU_NODE_STATE_UNCLEAN ||
-                       (node->state == MU_NODE_STATE_DOWN && node->was_fenced);
         struct mu_alert_fault *fault =
-            is_lost ? raise_fault(update, MU_ALERT_FAULT_NODE, node->name) : NULL;
+            is_lost(node) ? raise_fault(update, MU_ALERT_FAULT_NODE, node->name) : NULL;
 
         if (fault) {
             describe(update, fault,
@@ -293,7 +333,9 @@ find_failures(struct update *update)
         const struct mu_state_node *node;
         struct mu_alert_fault *fault;
 
-        if (row->call_id < first || !is_failure(row)) {
+        /* The loss of a remote node stands for the failures of its connection. */
+        if (row->call_id < first || !is_failure(row) ||
+            mu_remotes_find_by_connection(state, row->op.resource)) {
             continue;
         }
         node = mu_state_find_node(state, row->node_id);
@@ -328,17 +370,14 @@ static void
 raise_hazard(struct update *update, const struct mu_alert_hazard *hazard)
 {
     const struct mu_pair fact = {"desc", hazard->text};
+    struct mu_alert_fault *slow;
 
     raise_plain(update, hazard->must_last ? MU_ALERT_FAULT_SLOW_HAZARD : MU_ALERT_FAULT_HAZARD,
                 hazard->id, hazard->text);
-    for (uint32_t i = 0; i < update->incidents->faults_count; i++) {
-        struct mu_alert_fault *one = &update->incidents->faults[i];
-
-        if (one->type == MU_ALERT_FAULT_SLOW_HAZARD && !*one->summary &&
-            strcmp(one->subject, hazard->id) == 0 && strcmp(one->text, hazard->text) != 0) {
-            describe(update, one, hazard->text,
-                     (struct mu_alert_event){.facts = &fact, .facts_count = 1});
-        }
+    slow = find_fault(update, MU_ALERT_FAULT_SLOW_HAZARD, hazard->id);
+    if (slow && !*slow->summary && strcmp(slow->text, hazard->text) != 0) {
+        describe(update, slow, hazard->text,
+                 (struct mu_alert_event){.facts = &fact, .facts_count = 1});
     }
 }
 
@@ -375,19 +414,14 @@ find_resets(struct update *update)
         const struct mu_alert_reset *reset = &update->stand->resets[i];
         const char *text =
             mu_text_make(update->scratch, "node %s reset itself: %s", reset->node, reset->cause);
-        struct mu_alert_fault *known = NULL;
+        struct mu_alert_fault *known = find_fault(update, MU_ALERT_FAULT_RESET, reset->node);
 
-        for (uint32_t k = 0; k < all->faults_count; k++) {
-            if (all->faults[k].type == MU_ALERT_FAULT_RESET &&
-                strcmp(all->faults[k].subject, reset->node) == 0) {
-                known = &all->faults[k];
-            }
-        }
         if (known && (*known->summary || strcmp(known->text, text) == 0)) {
             continue;
         }
         if (known) {
             *known = all->faults[--all->faults_count];
+            update->indexed = 0;
         }
         raise_plain(update, MU_ALERT_FAULT_RESET, reset->node, text);
     }
@@ -440,7 +474,8 @@ lasts(const struct update *update, const struct mu_alert_fault *fault)
     node = fault->type == MU_ALERT_FAULT_NODE
                ? mu_state_find_node_by_name(update->input->state, fault->subject)
                : NULL;
-    return node && node->state != MU_NODE_STATE_ACTIVE;
+    return node && node->state != MU_NODE_STATE_ACTIVE &&
+           (mu_state_is_voter(node) || node->remote.kind == MU_REMOTE_KIND_REMOTE);
 }
 
 /* Only an idle cluster shows that a fault is gone. */
@@ -453,6 +488,11 @@ find_faults(struct update *update)
         all->faults[i].cleared = mu_instant_min(all->faults[i].cleared, update->input->now);
     }
     find_membership(update);
+    if (update->stand->pause && has_quorum(update->input->state)) {
+        raise_plain(update, MU_ALERT_FAULT_FENCING, pause_subject,
+                    mu_text_make(update->scratch, "%s; to fence them, run: muster fence release",
+                                 update->stand->pause));
+    }
     find_fencing(update);
     find_unfenceable(update);
     find_failures(update);
@@ -559,6 +599,48 @@ attribute_hazards(struct update *update)
     }
 }
 
+static bool
+is_of_remote_node(const struct update *update, const struct mu_alert_fault *fault)
+{
+    const struct mu_state *state = update->input->state;
+    const struct mu_state_node *node =
+        state->remotes_count > 0 ? mu_state_find_node_by_name(state, fault->subject) : NULL;
+
+    return node && !mu_state_is_voter(node) &&
+           (fault->type == MU_ALERT_FAULT_NODE || fault->type == MU_ALERT_FAULT_FENCING ||
+            fault->type == MU_ALERT_FAULT_RESET);
+}
+
+/* Remote nodes that fail together are found out, fenced and reset one after the other. Such a
+ * fault joins the incident of a recent one of its type; a reset joins that of any. */
+static void
+join_outages(struct update *update)
+{
+    struct mu_alert_incidents *all = update->incidents;
+    const char *recent[MU_ALERT_FAULT_TYPES_COUNT] = {NULL};
+
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        const struct mu_alert_fault *one = &all->faults[i];
+
+        if (*one->incident && strcmp(one->incident, reported) != 0 &&
+            update->input->now.ms - one->since.ms < AFTERMATH_MS &&
+            is_of_remote_node(update, one)) {
+            recent[one->type] = one->incident;
+        }
+    }
+    for (uint32_t i = 0; i < all->faults_count; i++) {
+        struct mu_alert_fault *one = &all->faults[i];
+        const char *incident = recent[one->type];
+
+        if (!incident && one->type == MU_ALERT_FAULT_RESET) {
+            incident = recent[MU_ALERT_FAULT_NODE];
+        }
+        if (incident && !*one->incident && is_of_remote_node(update, one)) {
+            one->incident = incident;
+        }
+    }
+}
+
 /* Returns the unreported fault that names the next incident; null if none is due. */
 static struct mu_alert_fault *
 choose_lead(const struct update *update)
@@ -600,6 +682,7 @@ begin_incident(struct update *update, struct mu_alert_fault *lead)
     struct mu_alert_incidents *all = update->incidents;
     const char *id =
         mu_text_make(update->arena, "%s:%s", types[lead->type].prefix, lead->subject);
+    MU_VEC(const char *) lost = {0}; /* Remote nodes. */
     struct mu_text_buffer text;
     unsigned count = 0;
 
@@ -615,9 +698,17 @@ begin_incident(struct update *update, struct mu_alert_fault *lead)
             one->incident = id;
             one->since = update->input->now;
             lead->kinds |= types[type].kinds;
-            if (count++ < NAMED_FAULTS_MAX) {
-                mu_text_buffer_add(&text, "%s%s", count > 1 ? "; " : "", one->text);
+            if (type == MU_ALERT_FAULT_NODE && is_of_remote_node(update, one)) {
+                *mu_vec_add(update->scratch, &lost) = one->subject;
+            } else if (count++ < NAMED_FAULTS_MAX) {
+                mu_text_buffer_add(&text, "%s%s", text.length > 0 ? "; " : "", one->text);
             }
+        }
+        if (type == MU_ALERT_FAULT_NODE && lost.count > 0) {
+            mu_text_buffer_add(
+                &text, "%s%zu remote node%s lost: %s", text.length > 0 ? "; " : "", lost.count,
+                lost.count == 1 ? " is" : "s are",
+                mu_name_ranges_format(update->scratch, lost.items, lost.count, NAMES_LENGTH_MAX));
         }
     }
     if (count > NAMED_FAULTS_MAX) {
@@ -728,7 +819,8 @@ mu_alert_incident_record(struct mu_alert_incidents *incidents,
                          const struct mu_alert_incident_input *input,
                          struct mu_arena *scratch)
 {
-    struct update update = {incidents, input, NULL, input->seen->arena, scratch, {0}};
+    struct update update = {
+        .incidents = incidents, .input = input, .arena = input->seen->arena, .scratch = scratch};
 
     if (track(incidents, input->state)) {
         forget_short_wait(incidents);
@@ -742,7 +834,11 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
                          const struct mu_alert_incident_input *input,
                          const struct mu_alert_stand *stand, struct mu_arena *scratch)
 {
-    struct update update = {incidents, input, stand, input->seen->arena, scratch, {0}};
+    struct update update = {.incidents = incidents,
+                            .input = input,
+                            .stand = stand,
+                            .arena = input->seen->arena,
+                            .scratch = scratch};
     struct mu_alert_fault *lead;
 
     if (!track(incidents, input->state)) {
@@ -754,6 +850,7 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
     if (!stand->is_busy) {
         end_incidents(&update);
     }
+    join_outages(&update);
     attribute_hazards(&update);
     lead = choose_lead(&update);
     if (lead) {
@@ -784,7 +881,8 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
                        const struct mu_alert_incident_input *input, const char *awaited,
                        struct mu_arena *scratch)
 {
-    struct update update = {incidents, input, NULL, input->seen->arena, scratch, {0}};
+    struct update update = {
+        .incidents = incidents, .input = input, .arena = input->seen->arena, .scratch = scratch};
     const struct mu_state_node *node = mu_state_find_node(input->state, input->node_id);
     const char *text;
 

@@ -4,7 +4,8 @@
 
 /* Incidents: groups faults, and reports each group when it begins and when it ends.
  *
- * Faults that are found during one recovery form one incident. Every node tracks all
+ * Faults that are found during one recovery form one incident, and so do those of remote
+ * nodes that follow each other within a minute. Every node tracks all
  * incidents, but only their owner reports them: the member that joined first, which has
  * seen the most. If the owner is lost, the next member takes over. Nothing here is
  * replicated, so each side of a partition has an owner.

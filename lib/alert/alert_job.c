@@ -7,6 +7,7 @@
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/series_name.h"
 #include "replica/job_scene.h"
 #include "replica/job_trouble.h"
 
@@ -44,7 +45,7 @@ report(struct update *update, const struct message *message)
     const char *series = message->series ? message->series : "";
     const struct mu_pair facts[] = {
         {"desc", message->is_end ? "ok" : message->summary},
-        {"rsc", mu_text_make(scratch, "%.*s", (int)strcspn(series, "@"), series)},
+        {"rsc", mu_arena_strdup(scratch, mu_series_name_split(series).resource)},
         {"job", message->job ? mu_text_make(scratch, "%" PRIu64, message->job) : ""},
         {"incident", message->incident},
         {"phase", message->is_end ? "end" : "begin"},
@@ -115,7 +116,7 @@ add_failure(struct update *update, const struct mu_job *job)
     struct mu_alert_job_incident *incident;
 
     if (!*job->series || !mu_job_scene_has_schedule(state, job->series) ||
-        mu_job_trouble_is_superseded(state, job->series, update->scratch)) {
+        mu_job_trouble_is_superseded(state, job->series)) {
         if (update->jobs->unreported++ == 0) {
             update->jobs->first_unreported = job->id;
             update->jobs->first_text = mu_arena_strdup(

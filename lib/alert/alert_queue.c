@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "alert/alert_remote.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -358,6 +359,8 @@ mu_alert_queue_look(struct mu_alert_queue *book, const struct mu_state *state,
 {
     bool had_looked = book->seen.has_looked;
     int32_t next_call_id = book->seen.next_call_id;
+    struct mu_alert_events remote =
+        mu_alert_remote_look(&book->seen, state, moment->node_id, scratch);
     struct mu_alert_events events =
         mu_alert_look(&book->seen, state, moment->node_id, scratch);
     struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
@@ -365,8 +368,9 @@ mu_alert_queue_look(struct mu_alert_queue *book, const struct mu_state *state,
                                                   moment->now};
 
     mu_alert_incident_record(&book->incidents, &input, scratch);
-    *ret_is_changed = events.count > 0 || !had_looked ||
+    *ret_is_changed = events.count > 0 || remote.count > 0 || !had_looked ||
                       next_call_id != book->seen.next_call_id;
+    (void)events_tell(&telling, state, remote);
     return events_tell(&telling, state, events);
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "api/authorize_remote.h"
 #include "api/node_query.h"
 #include "api/request.h"
 #include "base/text.h"
@@ -13,8 +14,8 @@
 #include "model/acl_root.h"
 #include "show/show.h"
 
-static bool
-is_acl_enabled(const struct mu_state *state)
+bool
+mu_authorize_has_acls(const struct mu_state *state)
 {
     const char *value = mu_config_option(state->config, "enable-acl");
     bool is_true = false;
@@ -33,8 +34,12 @@ mu_authorize_client(struct mu_acl_view *cache, const struct mu_state *state,
     if (who->uid == 0 || !state || !state->config) {
         return client;
     }
+    if (who->remote_node[0]) {
+        client.view = mu_acl_view_make(cache, state, &(struct mu_acl_user){"", ""}, true, wall_ms);
+        return client;
+    }
     /* Without ACLs, a view only hides the secrets from clients that cannot write. */
-    is_reader = !is_acl_enabled(state);
+    is_reader = !mu_authorize_has_acls(state);
     if (!is_reader || !who->may_change) {
         client.view = mu_acl_view_make(cache, state, &user, is_reader, wall_ms);
     }
@@ -145,7 +150,8 @@ mu_authorize_request(const struct mu_authorize_client *client,
                       who->user);
         return -EPERM;
     }
-    return acl_check(client->view, who, kind, err);
+    return who->remote_node[0] ? mu_authorize_remote_request(client, kind, err)
+                               : acl_check(client->view, who, kind, err);
 }
 
 /* Returns the patch that puts 'configuration' into 'seen', or null if they are equal. */
@@ -267,6 +273,7 @@ path_of(const struct mu_request *change, struct mu_arena *arena)
         return "/cib/status/tickets";
     case MU_REQUEST_FORCE_START:
     case MU_REQUEST_WITHDRAW:
+    case MU_REQUEST_FENCE_RELEASE:
         return "/cib/status";
     case MU_REQUEST_CONFIG:
     case MU_REQUEST_NODE_QUERY:
@@ -352,6 +359,9 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
     struct mu_node_query query;
     struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = query.node};
 
+    if (client->who->remote_node[0]) {
+        return mu_authorize_remote_change(client, change, err);
+    }
     if (change->type != MU_REQUEST_NODE_QUERY) {
         return request_authorize(client, change, scratch, err);
     }

@@ -24,6 +24,9 @@ struct mu_authorize_client {
     struct mu_acl_view *view;     /* Null: the client is not restricted. */
 };
 
+/* Tells whether enable-acl is true in 'state', which has a configuration. */
+bool mu_authorize_has_acls(const struct mu_state *state);
+
 /* Evaluates the ACLs of 'state', which may be null, for 'who'. The result is valid until
  * 'cache' is used again. */
 struct mu_authorize_client mu_authorize_client(struct mu_acl_view *cache,

@@ -3,7 +3,24 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "model/acl.h"
+
+void
+mu_credentials_make_remote(const char *node, const struct mu_ask *ask,
+                           struct mu_api_credentials *ret_credentials)
+{
+    char user[MU_API_USER_SIZE / 2];
+
+    *ret_credentials = (struct mu_api_credentials){.uid = UINT32_MAX,
+                                                   .gid = UINT32_MAX,
+                                                   .may_change = ask->may_change,
+                                                   .is_job_only = ask->is_job_only,
+                                                   .is_remote_root = ask->is_root};
+    mu_text_clean_to(user, sizeof(user), ask->user, MU_TEXT_LINE);
+    (void)mu_text_format(ret_credentials->user, MU_API_USER_SIZE, "%s on %s", user, node);
+    (void)mu_text_format(ret_credentials->remote_node, MU_NAME_SIZE_MAX, "%s", node);
+}
 
 bool
 mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups)

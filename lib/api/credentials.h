@@ -8,6 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/limits.h"
+#include "remote/ask.h"
+
 /* The groups that give access to the daemon. */
 #define MU_GROUP_CHANGE "muster"
 #define MU_GROUP_PACEMAKER "haclient" /* Has the rights of "muster". */
@@ -32,7 +35,14 @@ struct mu_api_credentials {
     const char *groups; /* Names, each followed by a newline, or null. Valid until the
                            client is gone. */
     char incomplete[MU_API_CAUSE_SIZE]; /* Why a name might be missing, or empty. */
+    char remote_node[MU_NAME_SIZE_MAX]; /* The remote node that the client is on, or empty. */
+    bool is_remote_root;                /* That node claims that the client is root. */
 };
+
+/* Makes the credentials of a client that remote node 'node' describes by 'ask'. They never
+ * match a user of this machine. */
+void mu_credentials_make_remote(const char *node, const struct mu_ask *ask,
+                                struct mu_api_credentials *ret_credentials);
 
 /* Sets the rights of 'credentials' from its user name and from 'groups', which are names
  * that each end in a newline. Returns false if it has no rights at all. */

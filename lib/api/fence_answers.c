@@ -130,6 +130,7 @@ hint_of(const json_t *machines, const char *node)
     json_array_foreach(machines, i, machine)
     {
         if (json_is_true(json_object_get(machine, "member")) && text_of(machine, "node") &&
+            !json_is_true(json_object_get(machine, "remote")) &&
             !json_is_object(json_object_get(machine, "facts"))) {
             return json_pack("s++", "node \"", text_of(machine, "node"),
                              "\" did not respond, so its devices were not checked");

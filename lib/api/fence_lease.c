@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "model/lease.h"
+#include "replica/fence_lease.h"
 
 static const size_t arena_size_max = 16 << 20;
 
@@ -67,6 +68,12 @@ off_explain(const struct mu_state *state, struct mu_arena *arena)
                  "stonith-enabled=true";
 }
 
+static bool
+is_online(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->is_remote ? node->executor_id != 0 : mu_state_find_member(state, node->id) != NULL;
+}
+
 /* A node without a lease runs nothing and is still armed, so its expiry can be proven. */
 static const char *
 fault_explain(const struct mu_state *state, const struct mu_state_node *node,
@@ -77,8 +84,15 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
     if (off) {
         return off;
     }
-    if (status->state == MU_LEASE_UNKNOWN) {
-        return mu_state_find_member(state, node->id)
+    if (node->is_remote && status->state == MU_LEASE_UNARMED && is_online(state, node)) {
+        return node->remote.lease_ms > 0
+                   ? "not armed: it has no usable watchdog; run \"journalctl -u muster-remoted\" "
+                     "on the node"
+                   : "not armed, because it is in maintenance or self-fencing does not apply to it";
+    }
+    if (status->state == MU_LEASE_UNKNOWN ||
+        (node->is_remote && status->state == MU_LEASE_UNARMED)) {
+        return is_online(state, node)
                    ? "the node has not reported whether it is armed"
                    : "the node is offline, so its lease cannot be checked";
     }
@@ -107,13 +121,12 @@ mu_fence_lease_check(json_t *way, const struct mu_state *state)
         return;
     }
     mu_arena_init(&arena, arena_size_max);
-    status = mu_lease_read_status(mu_state_node_status(state, node->id, &arena));
+    status = mu_fence_lease_status(node);
     fault = fault_explain(state, node, &status, &arena);
     (void)json_object_set_new(way, "state", json_string(fault ? "failed" : "on"));
     (void)json_object_set_new(way, "text", fault ? json_string(fault) : json_null());
     lease = lease_json(state, &status, &arena);
-    (void)json_object_set_new(lease, "online",
-                              json_boolean(mu_state_find_member(state, node->id) != NULL));
+    (void)json_object_set_new(lease, "online", json_boolean(is_online(state, node)));
     (void)json_object_set_new(way, "lease", lease);
     mu_arena_done(&arena);
 }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "job/spec.h"
 #include "job/totals.h"
+#include "model/config_bundle.h"
 #include "model/names.h"
 #include "replica/feature.h"
 #include "replica/state.h"
@@ -122,6 +123,29 @@ needs_check(const struct mu_config *config, const struct mu_job *job, struct mu_
     return 0;
 }
 
+/* Such a job would wait for ever. */
+static int
+bundle_check(const struct mu_config *config, const struct mu_job *job, struct mu_errbuf *err)
+{
+    const struct mu_config_node *node = mu_config_find_node(config, job->node);
+    uint32_t resource = mu_config_find_resource(config, job->resource);
+    uint32_t bundle = resource != MU_CONFIG_NONE ? mu_config_bundle_of(config, resource) : resource;
+
+    if (node && node->remote_kind == MU_REMOTE_KIND_BUNDLE) {
+        bundle = mu_config_bundle_of(config, node->container);
+    } else if (bundle != MU_CONFIG_NONE && mu_config_bundle_primitive(config, bundle) != resource) {
+        return 0;
+    }
+    if (bundle == MU_CONFIG_NONE) {
+        return 0;
+    }
+    mu_errbuf_set(err,
+                  "cannot run a job inside bundle \"%s\"; to run it on a host of the bundle, use "
+                  "--with %s",
+                  config->resources[bundle].id, config->resources[bundle].id);
+    return -EINVAL;
+}
+
 static int
 submission_check(const struct mu_state *state, const struct mu_job *job, struct mu_arena *scratch,
                  struct mu_errbuf *err)
@@ -139,6 +163,7 @@ submission_check(const struct mu_state *state, const struct mu_job *job, struct 
     }
     /* A schedule outlives its queue, and must not fall silent with it. */
     r = *job->series ? 0 : queue_check(state->config, job, scratch, err);
+    r = r < 0 ? r : bundle_check(state->config, job, err);
     return r < 0 ? r : needs_check(state->config, job, err);
 }
 

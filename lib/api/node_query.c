@@ -144,3 +144,10 @@ mu_node_query_is_for(const struct mu_node_query *query, const char *node)
 {
     return query->node[0] == '\0' || strcmp(query->node, node) == 0;
 }
+
+bool
+mu_node_query_reaches_remotes(const struct mu_node_query *query)
+{
+    return query->type == MU_NODE_QUERY_HOST_INFO || query->type == MU_NODE_QUERY_JOB_OUTPUT ||
+           query->type == MU_NODE_QUERY_DISMISS || query->type == MU_NODE_QUERY_DISMISS_ALL;
+}

@@ -23,6 +23,7 @@ static const struct {
     {"ticket", MU_REQUEST_TICKET, false},
     {"fence", MU_REQUEST_FENCE, false},
     {"confirm", MU_REQUEST_CONFIRM, false},
+    {"fence-release", MU_REQUEST_FENCE_RELEASE, false},
     {"force-start", MU_REQUEST_FORCE_START, false},
     {"survey", MU_REQUEST_NODE_QUERY, false},
 };

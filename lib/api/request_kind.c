@@ -49,6 +49,7 @@ static const struct mu_request_kind kinds[] = {
      .fields = {REQUIRED("resource"), REQUIRED("node"), RECORD}},
     {.name = "attribute",
      .is_change = true,
+     .is_idempotent = true,
      .fields = {REQUIRED("node"), REQUIRED("name"), TEXT("value"), TEXT("delay"),
                  RECORD}},
     {.name = "ticket",
@@ -60,6 +61,7 @@ static const struct mu_request_kind kinds[] = {
     {.name = "confirm",
      .is_change = true,
      .fields = {REQUIRED("node"), RECORD}},
+    {.name = "fence-release", .is_change = true, .fields = {RECORD}},
     {.name = "force-start", .is_change = true, .fields = {TEXT("value"), RECORD}},
     {.name = "alert-test",
      .is_change = true,
@@ -152,6 +154,23 @@ mu_request_kind_find(const json_t *request, const struct mu_request_kind **ret_k
                   "musterd; compare versions with \"muster version\"",
                   name);
     return -ENOSYS;
+}
+
+const struct mu_request_kind *
+mu_request_kind_parse(const char *request)
+{
+    json_t *json = json_loads(request, JSON_REJECT_DUPLICATES, NULL);
+    const struct mu_request_kind *kind = NULL;
+    int rc = mu_request_kind_find(json, &kind, &(struct mu_errbuf){.text = ""});
+
+    json_decref(json);
+    return rc == 0 ? kind : NULL;
+}
+
+bool
+mu_request_kind_is_repeatable(const struct mu_request_kind *kind)
+{
+    return !kind || !kind->is_change || kind->is_idempotent;
 }
 
 static bool

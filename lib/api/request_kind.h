@@ -34,6 +34,7 @@ struct mu_request_kind {
     bool is_open;     /* Reveals nothing about the cluster: open to every client. */
     bool is_job;      /* Also open to clients that may only submit jobs. */
     bool runs_alerts; /* Requires write access to the alerts section. */
+    bool is_idempotent; /* A change that has no further effect if it is sent again. */
     struct mu_request_field fields[MU_REQUEST_FIELDS_MAX]; /* The last has no name. */
 };
 
@@ -41,6 +42,13 @@ struct mu_request_kind {
 MU_NODISCARD int mu_request_kind_find(const json_t *request,
                                       const struct mu_request_kind **ret_kind,
                                       struct mu_errbuf *err);
+
+/* Returns the kind of the request in the JSON text 'request', or null if it has none. */
+const struct mu_request_kind *mu_request_kind_parse(const char *request);
+
+/* Tells whether a remote node may send a request again when its response is lost. The only jobs
+ * that it submits have a due time, which is accepted once. Null is accepted. */
+bool mu_request_kind_is_repeatable(const struct mu_request_kind *kind);
 
 /* Checks the names and types of the fields. Returns 0, or -EINVAL with a message. */
 MU_NODISCARD int mu_request_kind_check(const struct mu_request_kind *kind, json_t *request,

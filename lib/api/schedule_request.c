@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/schedule_request.h"
 
-#include "base/text.h"
-
-const char *
-mu_schedule_request_series(struct mu_arena *arena, const char *id, const char *clone_node)
-{
-    return mu_text_make(arena, "%s%s%s", id, clone_node[0] ? "@" : "", clone_node);
-}
+#include "model/series_name.h"
 
 struct mu_schedule_origin
 mu_schedule_request_origin(struct mu_arena *arena, const struct mu_schedule *schedule,
@@ -15,7 +9,7 @@ mu_schedule_request_origin(struct mu_arena *arena, const struct mu_schedule *sch
 {
     return (struct mu_schedule_origin){
         .id = id,
-        .series = mu_schedule_request_series(arena, id, clone_node),
+        .series = mu_series_name_join(arena, id, clone_node),
         .resource = schedule->is_anywhere ? "" : id,
         .node = schedule->is_anywhere ? "" : clone_node,
     };

@@ -25,10 +25,6 @@ struct mu_schedule_origin mu_schedule_request_origin(struct mu_arena *arena,
                                                      const struct mu_schedule *schedule,
                                                      const char *id, const char *clone_node);
 
-/* Returns the series of schedule 'id', as above. */
-const char *mu_schedule_request_series(struct mu_arena *arena, const char *id,
-                                       const char *clone_node);
-
 /* Returns a new "job-submit" request without a due time, or null if a parameter is not
  * UTF-8. */
 json_t *mu_schedule_request_make(const struct mu_schedule *schedule,

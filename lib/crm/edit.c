@@ -33,6 +33,7 @@ mu_edit_begin(struct mu_edit *edit, struct mu_doc *cib,
     mu_assert(report->arena);
     mu_arena_init(&edit->arena, SIZE_MAX);
     edit->cib = cib;
+    edit->config = NULL;
     return mu_workspace_open(&edit->workspace, &edit->arena, cib, report);
 }
 
@@ -354,42 +355,74 @@ mu_edit_resource(struct mu_doc *cib, const char *id,
     return mu_edit_end(&edit, r);
 }
 
-int
-mu_edit_node(struct mu_doc *cib, const char *uname,
-             const struct mu_edit_value *value, struct mu_report *report)
+static int
+node_change(struct mu_edit *edit, const char *uname, const struct mu_edit_value *value)
 {
-    struct mu_edit edit;
-    struct mu_doc_element *node;
-    int r = mu_edit_begin(&edit, cib, report);
+    int r = 0;
+    struct mu_doc_element *node = mu_edit_node_get(edit, uname, &r);
 
     mu_assert(value->set != MU_EDIT_META);
-    node = r == 0 ? mu_edit_node_get(&edit, uname, &r) : NULL;
     if (node) {
         bool is_utilization = value->set == MU_EDIT_UTILIZATION;
         /* As crm_attribute names them. */
         const struct place place = {
             .tag = set_tag(value->set),
             .set_id =
-                mu_text_make(&edit.arena, "nodes-%s%s", mu_doc_get(node, "id"),
+                mu_text_make(&edit->arena, "nodes-%s%s", mu_doc_get(node, "id"),
                              is_utilization ? "-utilization" : ""),
         };
 
-        r = value_change(&edit, node, &place, value->name, value->value);
+        r = value_change(edit, node, &place, value->name, value->value);
     }
-    return mu_edit_end(&edit, r);
+    return r;
 }
 
-struct mu_doc_element *
-mu_edit_node_get(struct mu_edit *edit, const char *uname, int *ret_result)
+int
+mu_edit_node(struct mu_doc *cib, const char *uname,
+             const struct mu_edit_value *value, struct mu_report *report)
 {
-    struct mu_doc_element *node = mu_workspace_object(&edit->workspace, uname);
+    struct mu_edit edit;
+    int r = mu_edit_begin(&edit, cib, report);
 
-    if (!mu_doc_is(node, "node") || !mu_doc_get(node, "id")) {
-        *ret_result =
-            mu_workspace_missing(&edit->workspace, NULL, "node", uname);
-        return NULL;
+    return mu_edit_end(&edit, r < 0 ? r : node_change(&edit, uname, value));
+}
+
+const char *
+mu_edit_get_in(const struct mu_doc_element *object, enum mu_edit_set set, const char *name)
+{
+    const struct mu_doc_element *child = mu_doc_first_named(object, set_tag(set));
+    const char *value = NULL;
+
+    for (; child; child = mu_doc_next_named(child, set_tag(set))) {
+        const struct mu_doc_element *pair = mu_doc_first_named(child, "nvpair");
+
+        for (; pair; pair = mu_doc_next_named(pair, "nvpair")) {
+            const char *pair_name = mu_doc_get(pair, "name");
+
+            if (pair_name && strcmp(pair_name, name) == 0) {
+                return mu_doc_get(pair, "value");
+            }
+            if (pair_name && !value && set == MU_EDIT_META &&
+                mu_option_is_same(MU_SCOPE_RESOURCE, pair_name, name)) {
+                value = mu_doc_get(pair, "value");
+            }
+        }
     }
-    return node;
+    return value;
+}
+
+const char *
+mu_edit_get_of_node(const struct mu_doc *cib, const char *uname, enum mu_edit_set set,
+                    const char *name)
+{
+    const struct mu_doc_element *root = mu_doc_root(cib);
+
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        if (mu_doc_is(one, "node") && mu_text_equal_or_null(mu_doc_get(one, "uname"), uname)) {
+            return mu_edit_get_in(one, set, name);
+        }
+    }
+    return NULL;
 }
 
 const char *
@@ -397,36 +430,47 @@ mu_edit_get(const struct mu_doc *cib, const char *name_of_object,
             enum mu_edit_set set, const char *name)
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
-    const struct mu_doc_element *object = root;
-    const char *value = NULL;
 
-    for (; object; object = mu_doc_walk(object, root)) {
-        const char *own =
-            mu_doc_get(object, mu_doc_is(object, "node") ? "uname" : "id");
-        const struct mu_doc_element *child;
-
-        if (!own || strcmp(own, name_of_object) != 0) {
-            continue;
-        }
-        child = mu_doc_first_named(object, set_tag(set));
-        for (; child; child = mu_doc_next_named(child, set_tag(set))) {
-            const struct mu_doc_element *pair =
-                mu_doc_first_named(child, "nvpair");
-
-            for (; pair; pair = mu_doc_next_named(pair, "nvpair")) {
-                const char *pair_name = mu_doc_get(pair, "name");
-
-                if (pair_name && strcmp(pair_name, name) == 0) {
-                    return mu_doc_get(pair, "value");
-                }
-                if (pair_name && !value && set == MU_EDIT_META &&
-                    mu_option_is_same(MU_SCOPE_RESOURCE, pair_name, name)) {
-                    value = mu_doc_get(pair, "value");
-                }
-            }
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        if (mu_kinds_is_resource(mu_kinds_of(one)) &&
+            mu_text_equal_or_null(mu_doc_get(one, "id"), name_of_object)) {
+            return mu_edit_get_in(one, set, name);
         }
     }
-    return value;
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        const char *own = mu_doc_get(one, mu_doc_is(one, "node") ? "uname" : "id");
+        const char *value =
+            mu_text_equal_or_null(own, name_of_object) ? mu_edit_get_in(one, set, name) : NULL;
+
+        if (value) {
+            return value;
+        }
+    }
+    return NULL;
+}
+
+int
+mu_edit_node_standby_in(struct mu_edit *edit, const char *uname, bool is_on)
+{
+    int r = 0;
+    struct mu_doc_element *node = mu_edit_node_get(edit, uname, &r);
+
+    if (node) {
+        const char *id = mu_doc_get(node, "id");
+        bool is_number = !id[strspn(id, "0123456789")];
+        const struct place place = {
+            .tag = "instance_attributes",
+            /* The usual id would be that of the connection's parameters. */
+            .set_id = mu_text_equal_or_null(mu_doc_get(node, "type"), "remote")
+                          ? mu_text_make(&edit->arena, "nodes-%s", id)
+                          : mu_text_make(&edit->arena, "%s%s-instance_attributes",
+                                         is_number ? "num-" : "", id),
+            .is_any = true,
+        };
+
+        r = value_change(edit, node, &place, "standby", is_on ? "on" : "off");
+    }
+    return r;
 }
 
 int
@@ -434,51 +478,47 @@ mu_edit_node_standby(struct mu_doc *cib, const char *uname, bool is_on,
                      struct mu_report *report)
 {
     struct mu_edit edit;
-    struct mu_doc_element *node;
     int r = mu_edit_begin(&edit, cib, report);
 
-    node = r == 0 ? mu_edit_node_get(&edit, uname, &r) : NULL;
-    if (node) {
-        const char *id = mu_doc_get(node, "id");
-        bool is_number = !id[strspn(id, "0123456789")];
-        const struct place place = {
-            .tag = "instance_attributes",
-            .set_id = mu_text_make(&edit.arena, "%s%s-instance_attributes",
-                                   is_number ? "num-" : "", id),
-            .is_any = true,
-        };
+    return mu_edit_end(&edit, r < 0 ? r : mu_edit_node_standby_in(&edit, uname, is_on));
+}
 
-        r = value_change(&edit, node, &place, "standby", is_on ? "on" : "off");
-    }
-    return mu_edit_end(&edit, r);
+int
+mu_edit_node_maintenance_in(struct mu_edit *edit, const char *uname, bool is_on)
+{
+    return node_change(edit, uname,
+                       &(struct mu_edit_value){
+                           .set = MU_EDIT_PARAMS,
+                           .name = "maintenance",
+                           .value = is_on ? "true" : "off",
+                       });
 }
 
 int
 mu_edit_node_maintenance(struct mu_doc *cib, const char *uname, bool is_on,
                          struct mu_report *report)
 {
-    return mu_edit_node(cib, uname,
-                        &(struct mu_edit_value){
-                            .set = MU_EDIT_PARAMS,
-                            .name = "maintenance",
-                            .value = is_on ? "true" : "off",
-                        },
-                        report);
-}
-
-int
-mu_edit_node_delete(struct mu_doc *cib, const char *uname,
-                    struct mu_report *report)
-{
     struct mu_edit edit;
-    struct mu_doc_element *node;
     int r = mu_edit_begin(&edit, cib, report);
 
-    node = r == 0 ? mu_edit_node_get(&edit, uname, &r) : NULL;
-    if (node) {
-        mu_refs_remove_node(&edit.workspace, node);
+    return mu_edit_end(&edit, r < 0 ? r : mu_edit_node_maintenance_in(&edit, uname, is_on));
+}
+
+/* Tells whether 'object' is a bundle with a positive promoted-max. */
+static bool
+has_promoted_replicas(const struct mu_doc_element *object)
+{
+    for (const struct mu_doc_element *child = mu_doc_first(object);
+         child && mu_doc_is(object, "bundle"); child = mu_doc_next(child)) {
+        const char *most = mu_doc_get(child, "promoted-max");
+        int64_t count;
+
+        most = most ? most : mu_doc_get(child, "masters");
+        if (most && mu_text_parse_int64(most, &count) == 0 && count > 0) {
+            return true;
+        }
     }
-    return mu_edit_end(&edit, r);
+    return false;
 }
 
 const char *
@@ -490,15 +530,17 @@ mu_edit_promotable(const struct mu_doc *cib, const char *resource)
     for (; object; object = mu_doc_parent(object)) {
         const char *id = mu_doc_get(object, "id");
         const char *text =
-            id && mu_doc_is(object, "clone")
+            id && (mu_doc_is(object, "clone") || mu_doc_is(object, "bundle"))
                 ? mu_edit_get(cib, id, MU_EDIT_META, "promotable")
                 : NULL;
-        bool is_promotable = mu_doc_is(object, "master");
+        bool is_promotable = mu_doc_is(object, "master") || has_promoted_replicas(object);
+        const struct mu_doc_element *inside = mu_doc_first_named(object, "primitive");
 
         if (is_promotable ||
             (text && mu_text_parse_bool(text, &is_promotable) == 0 &&
              is_promotable)) {
-            return id;
+            /* Only a constraint on its primitive decides where a bundle is promoted. */
+            return !mu_doc_is(object, "bundle") ? id : inside ? mu_doc_get(inside, "id") : NULL;
         }
     }
     return NULL;

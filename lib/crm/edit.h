@@ -66,6 +66,23 @@ MU_NODISCARD int mu_edit_node(struct mu_doc *cib, const char *uname,
 const char *mu_edit_get(const struct mu_doc *cib, const char *name_of_object,
                         enum mu_edit_set set, const char *name);
 
+/* The same for a node only: a remote node has the name of its connection. */
+const char *mu_edit_get_of_node(const struct mu_doc *cib, const char *uname, enum mu_edit_set set,
+                                const char *name);
+
+struct mu_edit_switch {
+    const char *const *nodes;
+    size_t nodes_count;
+    bool is_maintenance; /* Else standby is switched. */
+    bool is_on;
+    const char *until;  /* Standby: its end, as in mu_edit_place; or null. */
+    bool was_transient; /* Standby: all nodes had a transient one. */
+};
+
+/* Switches standby or maintenance of nodes, in place of any with a time limit. */
+MU_NODISCARD int mu_edit_nodes_switch(struct mu_doc *cib, const struct mu_edit_switch *change,
+                                      struct mu_report *report);
+
 /* Sets standby of a node to "on" or "off". */
 MU_NODISCARD int mu_edit_node_standby(struct mu_doc *cib, const char *uname,
                                       bool is_on, struct mu_report *report);
@@ -75,7 +92,7 @@ MU_NODISCARD int mu_edit_node_maintenance(struct mu_doc *cib, const char *uname,
                                           bool is_on, struct mu_report *report);
 
 /* Removes a node from the configuration, with the constraints and fencing
- * levels that name it. */
+ * levels that name it. Refuses a node that a resource defines. */
 MU_NODISCARD int mu_edit_node_delete(struct mu_doc *cib, const char *uname,
                                      struct mu_report *report);
 

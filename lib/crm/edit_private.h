@@ -7,11 +7,14 @@
 #include "crm/edit.h"
 #include "crm/workspace.h"
 
+struct mu_config;
+
 /* One change while it is made. */
 struct mu_edit {
     struct mu_arena arena;
     struct mu_workspace workspace;
     struct mu_doc *cib;
+    const struct mu_config *config; /* Of 'cib', once it has been needed; else null. */
 };
 
 /* Opens 'cib'. Whatever it returns, mu_edit_end() must follow. */
@@ -25,9 +28,18 @@ int mu_edit_end(struct mu_edit *edit, int r);
  * members of a group are told apart. */
 struct mu_doc_element *mu_edit_topmost(struct mu_doc_element *resource);
 
-/* Returns the node, or null with '*ret_result' set. */
+/* Returns the node, which is added if only a resource defines it; or null with
+ * '*ret_result' set. */
 struct mu_doc_element *mu_edit_node_get(struct mu_edit *edit, const char *uname,
                                         int *ret_result);
+
+/* As the functions of edit.h without "_in", within a change that is open. */
+MU_NODISCARD int mu_edit_node_standby_in(struct mu_edit *edit, const char *uname, bool is_on);
+MU_NODISCARD int mu_edit_node_maintenance_in(struct mu_edit *edit, const char *uname, bool is_on);
+MU_NODISCARD int mu_edit_timed_in(struct mu_edit *edit, const struct mu_edit_timed *timed,
+                                  bool *ret_was_set);
+const char *mu_edit_get_in(const struct mu_doc_element *object, enum mu_edit_set set,
+                           const char *name);
 
 /* Adds a set 'tag' to 'object' where sets belong; its id is not set. */
 struct mu_doc_element *mu_edit_set_add(struct mu_edit *edit,

@@ -132,29 +132,36 @@ set_write(struct mu_edit *edit, const struct timed_set *set, const char *until)
 }
 
 int
-mu_edit_timed(struct mu_doc *cib, const struct mu_edit_timed *timed,
-              struct mu_report *report)
+mu_edit_timed_in(struct mu_edit *edit, const struct mu_edit_timed *timed, bool *ret_was_set)
 {
     struct timed_set set = {0};
-    struct mu_edit edit;
-    struct mu_doc_element *old;
-    int r = mu_edit_begin(&edit, cib, report);
+    struct mu_doc_element *old = NULL;
+    int r = set_choose(edit, timed, &set);
 
-    if (r == 0) {
-        r = set_choose(&edit, timed, &set);
-    }
     if (r == 0 && timed->until && !mu_doc_can_hold(timed->until)) {
-        r = mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
+        r = mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE, NULL,
                             "invalid expiry date");
     }
     if (r == 0 && set.object) {
         old = mu_doc_first_with(set.object, set.tag, "id", set.id);
-        if (old) {
-            mu_workspace_drop(&edit.workspace, old);
-        }
-        if (timed->until) {
-            set_write(&edit, &set, timed->until);
-        }
     }
-    return mu_edit_end(&edit, r);
+    *ret_was_set = old != NULL;
+    if (old) {
+        mu_workspace_drop(&edit->workspace, old);
+    }
+    if (r == 0 && set.object && timed->until) {
+        set_write(edit, &set, timed->until);
+    }
+    return r;
+}
+
+int
+mu_edit_timed(struct mu_doc *cib, const struct mu_edit_timed *timed,
+              struct mu_report *report)
+{
+    struct mu_edit edit;
+    bool was_set;
+    int r = mu_edit_begin(&edit, cib, report);
+
+    return mu_edit_end(&edit, r < 0 ? r : mu_edit_timed_in(&edit, timed, &was_set));
 }

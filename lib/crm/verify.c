@@ -15,6 +15,7 @@
 #include "crm/lease_check.h"
 #include "crm/opposite_check.h"
 #include "crm/refs.h"
+#include "crm/remote_check.h"
 #include "crm/role_check.h"
 #include "crm/load_check.h"
 #include "crm/schedule_check.h"
@@ -37,6 +38,8 @@ struct verify {
     const char *subject; /* Kind and name of the object that is being checked. */
     bool is_wrong; /* Something is an error. */
     bool is_self_fencing;
+    const struct mu_doc *cib;
+    const struct mu_config *lenient; /* Read when a node is not found in the document. */
 };
 
 /* The first resource with each value that should be unique. */
@@ -102,9 +105,8 @@ coverage_check(struct verify *verify, const struct mu_config *config)
     for (uint32_t i = 0; i < config->nodes_count; i++) {
         uint32_t device;
 
-        if (config->options.fencing_enabled &&
+        if (config->options.fencing_enabled && config->nodes[i].kind == MU_NODE_MEMBER &&
             !mu_lease_knows(&verify->arena, &context, config->nodes[i].name, &device) &&
-            config->nodes[i].kind == MU_NODE_MEMBER &&
             mu_device_cover(&verify->arena, &context, config->nodes[i].name) ==
                 MU_DEVICE_MISSES) {
             const char *hint = mu_device_near_miss(&verify->arena, &context,
@@ -135,10 +137,18 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
     mu_opposite_check(config, &found);
     mu_schedule_check(config, &found);
     mu_acl_check(cib, &found);
+    mu_remote_check(config, &found);
     for (size_t i = 0; i < found.count; i++) {
-        if (is_name_wanted(verify, found.items[i].object)) {
-            mu_report_warning(verify->report, NULL, found.items[i].object, "%s",
-                              found.items[i].text);
+        const struct mu_report_message *one = &found.items[i];
+
+        if (!is_name_wanted(verify, one->object)) {
+            continue;
+        }
+        if (one->severity == MU_REPORT_ERROR) {
+            verify->is_wrong |=
+                mu_report_error(verify->report, one->reason, NULL, "%s", one->text) < 0;
+        } else {
+            mu_report_warning(verify->report, NULL, one->object, "%s", one->text);
         }
     }
 }
@@ -243,7 +253,10 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     for (uint32_t i = 0; i < config->warnings_count; i++) {
         const struct mu_config_warning *warning = &config->warnings[i];
 
-        if (is_name_wanted(verify, warning->object) ||
+        if (is_name_wanted(verify, warning->object) && mu_remote_check_refuses(config, warning)) {
+            verify->is_wrong |= mu_report_error(verify->report, MU_REPORT_REASON_VALUE, NULL, "%s",
+                                                warning->text) < 0;
+        } else if (is_name_wanted(verify, warning->object) ||
             (warning->kind == MU_CONFIG_WARNING_TOPOLOGY &&
              is_name_wanted(verify, "fencing_topology"))) {
             mu_report_warning(verify->report, NULL, NULL, "%s", warning->text);
@@ -259,6 +272,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     if (!verify->options->names) {
         ended_check(verify, config);
         coverage_check(verify, config);
+        mu_remote_check_fencing(config, verify->options->now_ms, verify->report);
     }
 }
 
@@ -966,27 +980,6 @@ agent_check(struct verify *verify, const struct mu_doc_element *primitive)
     operations_check(verify, primitive, agent);
 }
 
-/* What is taken and not run yet is said, with what to do instead. */
-static void
-kept_check(const struct verify *verify, const struct mu_doc_element *object)
-{
-    const char *id = mu_doc_get(object, "id");
-
-    if (mu_doc_is(object, "bundle")) {
-        mu_report_warning(verify->report, NULL, id,
-                          "bundle \"%.80s\" will not be started: bundles are "
-                          "not supported; use a clone of ocf:heartbeat:podman "
-                          "or ocf:heartbeat:docker",
-                          id);
-    } else if (mu_doc_is(object, "primitive") && is_connection(verify, object)) {
-        mu_report_warning(verify->report, NULL, id,
-                          "resource \"%.80s\" will not be started: remote "
-                          "nodes are not supported; resources run only on full "
-                          "cluster nodes",
-                          id);
-    }
-}
-
 static void
 primitive_check(struct verify *verify, const struct mu_doc_element *primitive)
 {
@@ -1068,7 +1061,14 @@ static void
 node_check(struct verify *verify, const struct mu_doc_element *object,
            const char *node)
 {
-    if (!is_node(verify, node)) {
+    if (is_node(verify, node)) {
+        return;
+    }
+    if (!verify->lenient &&
+        mu_config_read(&verify->arena, verify->cib, MU_CONFIG_LENIENT, &verify->lenient, NULL)) {
+        verify->lenient = NULL;
+    }
+    if (!verify->lenient || !mu_config_find_node(verify->lenient, node)) {
         mu_report_warning(verify->report, NULL, mu_kinds_name_of(object),
                           "%s refers to node \"%.80s\", which is not configured",
                           verify->subject, node);
@@ -1245,7 +1245,6 @@ object_check(struct verify *verify, struct mu_doc_element *object)
     verify->is_wrong |= mu_refs_check(&verify->workspace, object) < 0;
     values_check(verify, kind, object);
     sets_check(verify, object);
-    kept_check(verify, object);
     utilization_check(verify, object);
     mu_load_check(object, verify->subject, verify->report);
     if (kind == MU_KIND_PRIMITIVE || kind == MU_KIND_GROUP) {
@@ -1433,7 +1432,7 @@ mu_verify_config(const struct mu_doc *cib,
                  const struct mu_verify_options *options,
                  struct mu_report *report)
 {
-    struct verify verify = {.options = options, .report = report};
+    struct verify verify = {.options = options, .report = report, .cib = cib};
     struct mu_doc_element *object = NULL;
     int r;
 

@@ -315,17 +315,41 @@ mu_workspace_names(const struct mu_workspace *workspace, const char **names,
     return count;
 }
 
+/* Returns the bundle whose implied resources have names like 'name', or null. */
+static const char *
+bundle_of_part(struct mu_workspace *workspace, const char *name)
+{
+    char *id = mu_arena_strdup(workspace->arena, name);
+
+    for (char *dash = strrchr(id, '-'); dash; dash = strrchr(id, '-')) {
+        *dash = '\0';
+        if (mu_doc_is(mu_workspace_find(workspace, id), "bundle")) {
+            return id;
+        }
+    }
+    return NULL;
+}
+
 int
 mu_workspace_missing(struct mu_workspace *workspace, const struct mu_word *word,
                      const char *what, const char *name)
 {
     const char **names;
     size_t count;
-    int r = mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
-                            "%s \"%.80s\" not found%s", what, name,
-                            mu_names_is_among(name, "then with and")
-                                ? "; separate resource names with spaces only"
-                                : "");
+    const char *bundle = strcmp(what, "resource") == 0 ? bundle_of_part(workspace, name) : NULL;
+    int r;
+
+    if (bundle) {
+        return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
+                               "resource \"%.80s\" not found in the configuration: the parts of "
+                               "a bundle are implied; specify the bundle \"%.80s\"",
+                               name, bundle);
+    }
+    r = mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
+                        "%s \"%.80s\" not found%s", what, name,
+                        mu_names_is_among(name, "then with and")
+                            ? "; separate resource names with spaces only"
+                            : "");
 
     /* Looking at all names for each of thousands would take minutes. */
     if (workspace->report->errors_count > MU_REPORT_TOLD_MAX) {

@@ -138,6 +138,13 @@ link_text(struct mu_sched *sched, const struct mu_sched_action *action,
         return mu_text_make(sched->arena, "waiting for %s, which cannot %s (group %s)",
                             next->resource->id, cannot_word(next->verb), group->id);
     }
+    if (next->resource && action->resource && action->resource->replica &&
+        next->resource != action->resource &&
+        next->resource->replica == action->resource->replica) {
+        return mu_text_make(sched->arena, "waiting for %s, which cannot %s (bundle %s)",
+                            next->resource->id, cannot_word(next->verb),
+                            next->resource->bundle->id);
+    }
     if (next->verb == MU_VERB_FENCE) {
         return mu_text_make(sched->arena, "node %s cannot be fenced",
                             sched->nodes[next->node].name);
@@ -306,6 +313,10 @@ order_label(struct mu_sched *sched, const struct mu_sched_action *action)
 
     if (action->because_of) {
         return mu_text_make(sched->arena, " (order %s)", action->because_of);
+    }
+    if (action->resource && action->resource->bundle && action->because->resource &&
+        action->because->resource->bundle == action->resource->bundle) {
+        return mu_text_make(sched->arena, " (bundle %s)", action->resource->bundle->id);
     }
     return group ? mu_text_make(sched->arena, " (group %s)", group->id) : "";
 }

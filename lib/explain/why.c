@@ -7,6 +7,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "explain/why_bundle.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "sched/score.h"
@@ -258,20 +259,52 @@ mu_why_list(const struct mu_why *why, uint32_t instance, uint32_t node,
     }
 }
 
+/* Why nothing can be started on a remote node that is not connected. */
+static const char *
+remote_text(const struct mu_why *why, const struct mu_status_node *status, bool is_held)
+{
+    const struct mu_config *config = why->snapshot->config;
+    const struct mu_config_node *node = mu_config_find_node(config, status->name);
+
+    if (why->snapshot->status->is_without_remote) {
+        return "remote nodes cannot be used until every cluster node has been upgraded";
+    }
+    if (!node || node->connection == MU_CONFIG_NONE) {
+        return "the remote node has no connection resource";
+    }
+    if (is_held && status->remote_state == MU_REMOTE_STATE_UNCLEAN) {
+        return why->snapshot->status->is_remote_fencing_paused && node->container == MU_CONFIG_NONE
+                   ? "the node is unreachable, and the fencing of remote nodes is paused"
+                   : "the node is unreachable, and is not fenced because it is not managed";
+    }
+    if (is_held) {
+        return "the node is unreachable, and its connection is being restored";
+    }
+    if (node->container != MU_CONFIG_NONE) {
+        return mu_text_make(why->arena, "the guest node is offline (its container is %s)",
+                            config->resources[node->container].id);
+    }
+    return "the remote node is not connected";
+}
+
 const char *
 mu_why_node(const struct mu_why *why, uint32_t node)
 {
     const struct mu_plan_node *state = &why->plan->nodes_before[node];
     const struct mu_status_node *status = &why->snapshot->status->nodes[node];
+    bool is_offline = !state->is_online && !state->is_connecting;
 
-    if (status->is_remote) {
-        return "remote nodes are not supported";
+    if (status->is_remote && (is_offline || state->is_pending) && !state->is_unclean) {
+        return remote_text(why, status, state->is_pending);
+    }
+    if (state->is_disconnecting && !state->is_unclean) {
+        return "the node is being disconnected: its connection cannot run on any node";
     }
     if (state->is_unclean) {
         return status->is_member_unknown ? "the node has not joined since the cluster started"
                                          : "the node is unclean and must be fenced";
     }
-    if (!state->is_online) {
+    if (is_offline) {
         return "the node is offline";
     }
     if (state->is_pending) {
@@ -368,6 +401,7 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     const char *node =
         about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
+    const char *bundle = mu_why_bundle_of(why, instance);
 
     if (why->plan->lacks_fence_device) {
         return "configure a fence device (\"muster ra list stonith\" lists the agents); or: muster "
@@ -384,13 +418,13 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
         return why->snapshot->config->options.maintenance_mode
                    ? "muster maintenance off"
                    : mu_text_make(why->arena, "muster maintenance off %s",
-                                  about->id);
+                                  bundle ? bundle : about->id);
     }
     if (about->is_removed ||
         (node && why->snapshot->status->nodes[about->current].is_held)) {
         return NULL;
     }
-    return mu_text_make(why->arena, "muster resource manage %s", about->id);
+    return mu_text_make(why->arena, "muster resource manage %s", bundle ? bundle : about->id);
 }
 
 /* Returns a score as people write it. */
@@ -432,6 +466,7 @@ mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
     const char *between = "";
     bool has_failure = false;
 
+    state = state ? state : mu_why_bundle_obstacle(why, instance, node);
     if (state) {
         return state;
     }
@@ -649,8 +684,9 @@ obstacles_list(const struct mu_why *why, uint32_t instance, uint32_t node,
         mu_arena_new(why->arena, const char *, why->plan->nodes_count + 1);
 
     for (uint32_t i = 0; i < why->plan->nodes_count; i++) {
-        texts[i] =
-            i == node || i == other ? NULL : mu_why_not(why, instance, i);
+        texts[i] = i == node || i == other || mu_why_bundle_obstacle(why, instance, i)
+                       ? NULL
+                       : mu_why_not(why, instance, i);
     }
     return texts;
 }
@@ -757,7 +793,8 @@ company_text(const struct mu_why *why, uint32_t instance)
         const char *obstacle = mu_why_not(why, instance, node);
         bool is_company = false;
 
-        if (node == about->node || mu_why_node(why, node)) {
+        if (node == about->node || mu_why_node(why, node) ||
+            mu_why_bundle_obstacle(why, instance, node)) {
             continue;
         }
         mu_why_list(why, instance, node, &reasons);
@@ -1313,7 +1350,7 @@ nodes_obstacle(const struct mu_why *why, uint32_t instance)
     for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
         const char *text;
 
-        if (mu_why_node(why, node)) {
+        if (mu_why_node(why, node) || mu_why_bundle_obstacle(why, instance, node)) {
             continue;
         }
         text = own_obstacle(why, instance, node, false);

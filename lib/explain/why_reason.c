@@ -8,6 +8,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "explain/why.h"
+#include "explain/why_bundle.h"
 #include "model/names.h"
 #include "model/rule_date.h"
 #include "sched/location.h"
@@ -26,7 +27,7 @@ struct about {
 const char *
 mu_why_kind(enum mu_reason_kind kind)
 {
-    static const char *const words[MU_REASON_PROMOTION + 1] = {
+    static const char *const words[] = {
         [MU_REASON_NONE] = "none",
         [MU_REASON_LOCATION] = "location",
         [MU_REASON_RULE] = "rule",
@@ -53,7 +54,13 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_REMOVED] = "removed",
         [MU_REASON_UNMANAGED] = "unmanaged",
         [MU_REASON_MULTIPLE_ACTIVE] = "multiple-active",
+        [MU_REASON_MEMBERS_ONLY] = "members-only",
+        [MU_REASON_CONTAINER] = "container",
+        [MU_REASON_RECONNECT] = "reconnect",
+        [MU_REASON_LEAVING] = "leaving",
+        [MU_REASON_AVOIDED] = "avoided",
         [MU_REASON_PROMOTION] = "promotion",
+        [MU_REASON_REPLICA] = "replica",
     };
 
     return words[kind];
@@ -137,7 +144,7 @@ rule_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                         text.data ? text.data : "");
 }
 
-/* An instance of a clone: its parent is one. */
+/* An instance of a clone, or a container of a bundle. */
 static bool
 is_numbered(const struct mu_why *why, uint32_t instance)
 {
@@ -146,7 +153,7 @@ is_numbered(const struct mu_why *why, uint32_t instance)
     return parent != MU_PLAN_NONE &&
            why->plan->instances[parent].config != MU_PLAN_NONE &&
            why->snapshot->config->resources[why->plan->instances[parent].config]
-                   .kind == MU_RESOURCE_CLONE;
+                   .kind != MU_RESOURCE_GROUP;
 }
 
 static const char *
@@ -286,6 +293,16 @@ is_group_of(const struct mu_why *why, const struct mu_plan_reason *reason)
            strcmp(plan->instances[parent].id, reason->source) == 0;
 }
 
+/* Returns what the source of a colocation is. */
+static const char *
+source_kind(const struct mu_why *why, const struct mu_plan_reason *reason)
+{
+    if (mu_text_equal_or_null(mu_why_bundle_of(why, reason->instance), reason->source)) {
+        return "bundle";
+    }
+    return is_group_of(why, reason) ? "group" : "colocation";
+}
+
 /* It is 'whole', or what stands for an instance or group of it. */
 static bool
 is_first_part(const struct mu_why *why, uint32_t instance, uint32_t whole)
@@ -314,6 +331,25 @@ root_text(const struct mu_why *why, uint32_t instance, bool is_promotion)
     return text ? mu_text_make(why->arena, "%s; ", text) : "";
 }
 
+/* Tells whether 'instance' will be promoted; for a container, whether what is inside will be. */
+static bool
+will_be_promoted(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+    const struct mu_config *config = why->snapshot->config;
+    uint32_t inside = all[instance].config == MU_PLAN_NONE
+                          ? MU_CONFIG_NONE
+                          : config->resources[all[instance].config].guest_node;
+
+    for (uint32_t i = 0; inside != MU_CONFIG_NONE && i < why->plan->instances_count; i++) {
+        if (all[i].role_after == MU_ROLE_PROMOTED && all[i].node != MU_PLAN_NONE &&
+            strcmp(node_name(why, all[i].node), config->nodes[inside].name) == 0) {
+            return mu_why_bundle_of(why, i) != NULL;
+        }
+    }
+    return all[instance].role_after == MU_ROLE_PROMOTED;
+}
+
 /* Where the other end of a colocation is to be. If nowhere, '*ret_root' is its
  * root_text(). */
 static const char *
@@ -339,7 +375,7 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
 
         if (one->node == MU_PLAN_NONE ||
             !is_first_part(why, i, reason->other) ||
-            (is_promoted && one->role_after != MU_ROLE_PROMOTED)) {
+            (is_promoted && !will_be_promoted(why, i))) {
             continue;
         }
         is_kept = !one->is_managed && one->current == MU_PLAN_NONE;
@@ -397,7 +433,7 @@ colocation_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                 uint32_t node)
 {
     int32_t score = mu_why_score(reason, node);
-    const char *of = is_group_of(why, reason) ? "group" : "colocation";
+    const char *of = source_kind(why, reason);
     const char *other = instance_name(why, reason->other);
     const char *root = "";
     const char *where = mu_text_make(why->arena, "%s%s", where_text(why, reason, &root),
@@ -439,7 +475,7 @@ static const char *
 dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                int32_t score)
 {
-    const char *of = is_group_of(why, reason) ? "group" : "colocation";
+    const char *of = source_kind(why, reason);
     const char *wish = "avoids this node";
 
     if (reason->is_apart) {
@@ -466,6 +502,11 @@ enough_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
     const char *plural = reason->numbers[0] == 1 ? "" : "s";
 
+    if (reason->kind == MU_REASON_CLONE_NODE_MAX && mu_why_bundle_of(why, reason->instance)) {
+        return mu_text_make(why->arena,
+                            "the node is at the limit of %d replica%s (replicas-per-host)",
+                            (int)reason->numbers[0], plural);
+    }
     return reason->kind == MU_REASON_CLONE_MAX
                ? mu_text_make(why->arena,
                               "the clone is at its limit of %d instance%s (clone-max)",
@@ -501,7 +542,8 @@ clone_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                             instance_name(why, reason->other),
                             (int)mu_why_score(reason, node));
     }
-    return mu_text_make(why->arena, "clone %s avoids this node%s%s",
+    return mu_text_make(why->arena, "%s %s avoids this node%s%s",
+                        mu_why_bundle_of(why, reason->other) ? "bundle" : "clone",
                         instance_name(why, reason->other), worst ? ": " : "",
                         worst ? mu_why_reason(why, worst, node) : "");
 }
@@ -636,6 +678,11 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
         [MU_REASON_MULTIPLE_ACTIVE] =
             "it was active on more than one node and multiple-active is "
             "stop_only",
+        [MU_REASON_MEMBERS_ONLY] =
+            "connections, fence devices and guests' containers cannot run on a remote node",
+        [MU_REASON_RECONNECT] = "the last attempt to connect failed, and the next one is not due",
+        [MU_REASON_LEAVING] = "its remote node is shutting down",
+        [MU_REASON_AVOIDED] = "this node has just lost or failed to open the connection",
     };
 
     if (reason->kind == MU_REASON_UNMANAGED) {
@@ -649,10 +696,23 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
                             "it is locked to %s, which was shut down (shutdown-lock)",
                             node_name(why, reason->other_node));
     }
+    if (reason->kind == MU_REASON_CONTAINER) {
+        return mu_text_make(why->arena, "its meta attribute container restricts it to %s",
+                            node_name(why, reason->other_node));
+    }
     if (reason->kind == MU_REASON_STOPPED) {
         return stopped_role(why, reason).text;
     }
     return fixed[reason->kind];
+}
+
+static const char *
+replica_text(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t node,
+             int32_t score)
+{
+    return score > 0 ? mu_text_make(why->arena, "this node is its replica of bundle %s",
+                                    instance_name(why, reason->other))
+                     : mu_why_bundle_obstacle(why, reason->instance, node);
 }
 
 const char *
@@ -672,12 +732,10 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return rule_text(why, reason, node);
     case MU_REASON_HEALTH:
         return mu_text_make(arena, "the node's health%s%s%s %s",
-                            reason->detail ? " (" : "",
-                            reason->detail ? reason->detail : "",
+                            reason->detail ? " (" : "", reason->detail ? reason->detail : "",
                             reason->detail ? ")" : "", wish_word(why, score, node));
     case MU_REASON_STICKINESS:
-        return mu_text_make(arena, "it is already there (stickiness %d)",
-                            (int)reason->score);
+        return mu_text_make(arena, "it is already there (stickiness %d)", (int)reason->score);
     case MU_REASON_THRESHOLD:
         return threshold_text(why, reason);
     case MU_REASON_FAILED:
@@ -708,6 +766,8 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return clone_text(why, reason, node);
     case MU_REASON_PROMOTION:
         return promotion_text(why, reason, score);
+    case MU_REASON_REPLICA:
+        return replica_text(why, reason, node, score);
     case MU_REASON_EXCLUSIVE:
     case MU_REASON_SHUTDOWN_LOCK:
     case MU_REASON_STOPPED:
@@ -715,6 +775,11 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_REMOVED:
     case MU_REASON_UNMANAGED:
     case MU_REASON_MULTIPLE_ACTIVE:
+    case MU_REASON_MEMBERS_ONLY:
+    case MU_REASON_CONTAINER:
+    case MU_REASON_RECONNECT:
+    case MU_REASON_LEAVING:
+    case MU_REASON_AVOIDED:
         return state_text(why, reason);
     }
     return "";
@@ -726,13 +791,13 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
 {
     const char *id = why->plan->instances[instance].id;
     const char *where = node == MU_PLAN_NONE ? "" : node_name(why, node);
+    const char *bundle = mu_why_bundle_of(why, instance);
 
     switch (reason->kind) {
     case MU_REASON_LOCATION:
         return strncmp(reason->source, "cli-", 4) == 0
-                   ? mu_text_make(why->arena, "muster resource clear %s", id)
-                   : mu_text_make(why->arena, "muster configure delete %s",
-                                  reason->source);
+                   ? mu_text_make(why->arena, "muster resource clear %s", bundle ? bundle : id)
+                   : mu_text_make(why->arena, "muster configure delete %s", reason->source);
     case MU_REASON_THRESHOLD:
         id = part_name(why, reason->other);
         return mu_text_make(why->arena, "muster resource cleanup %s%s%s", id,
@@ -776,8 +841,14 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_CLONE_MAX:
     case MU_REASON_CLONE_NODE_MAX:
     case MU_REASON_CLONE:
+    case MU_REASON_REPLICA:
     case MU_REASON_EXCLUSIVE:
     case MU_REASON_MULTIPLE_ACTIVE:
+    case MU_REASON_MEMBERS_ONLY:
+    case MU_REASON_CONTAINER:
+    case MU_REASON_RECONNECT:
+    case MU_REASON_LEAVING:
+    case MU_REASON_AVOIDED:
     case MU_REASON_PROMOTION:
         break;
     case MU_REASON_UNMANAGED:

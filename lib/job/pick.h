@@ -35,7 +35,7 @@ struct mu_job_node {
     bool is_cpu_automatic;    /* The configuration does not declare the capacity "cpu". */
     bool is_memory_automatic; /* Nor "memory", which has a room only if it was measured. */
     const struct mu_load *load;   /* Null: unknown. */
-    const char *const *resources; /* IDs of the resources that are active there. */
+    const char *const *resources; /* IDs of those that are active there, if a job needs them. */
     uint32_t resources_count;
 };
 

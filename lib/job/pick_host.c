@@ -110,8 +110,8 @@ mu_pick_queue_has_room(const struct mu_pick *pick, const struct mu_pick_host *ho
            (limits->per_node == 0 || host->queue_tasks[queue] < limits->per_node);
 }
 
-bool
-mu_pick_is_allowed(const struct mu_job_node *node, const struct mu_job *job)
+static bool
+is_allowed(const struct mu_job_node *node, const struct mu_job *job)
 {
     bool has_resource = !*job->resource;
 
@@ -127,6 +127,16 @@ mu_pick_is_allowed(const struct mu_job_node *node, const struct mu_job *job)
         has_resource = strcmp(node->resources[i], job->resource) == 0;
     }
     return has_resource;
+}
+
+/* Hundreds of nodes can have refused a job, and each of its tasks asks about every node. */
+bool
+mu_pick_is_allowed(const struct mu_pick_host *host, const struct mu_job *job)
+{
+    if (host->permit->job != job) {
+        *host->permit = (struct mu_pick_permit){job, is_allowed(host->node, job)};
+    }
+    return host->permit->is_allowed;
 }
 
 bool
@@ -154,7 +164,7 @@ mu_pick_is_suitable(const struct mu_pick_host *host, const struct mu_job *job)
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
     uint32_t count;
 
-    if (host->node->obstacle || !mu_pick_is_allowed(host->node, job)) {
+    if (host->node->obstacle || !mu_pick_is_allowed(host, job)) {
         return false;
     }
     count = mu_pick_demands(host, job, demands);
@@ -276,6 +286,7 @@ static void
 host_init(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job_node *node)
 {
     host->node = node;
+    host->permit = mu_arena_new(pick->arena, struct mu_pick_permit, 1);
     host->pools = mu_arena_new(pick->arena, struct mu_pick_pool, node->rooms_count + 1);
     host->queue_tasks = mu_arena_new(pick->arena, uint32_t, pick->scene->queues_count + 1);
     for (uint32_t i = 0; i < node->rooms_count; i++) {

@@ -173,7 +173,7 @@ static bool
 is_hopeless(const struct mu_pick *pick, const struct mu_job *job)
 {
     for (uint32_t i = 0; job->refused_count > 0 && i < pick->scene->nodes_count; i++) {
-        if (mu_pick_is_allowed(pick->hosts[i].node, job) && mu_pick_may_fit(&pick->hosts[i], job)) {
+        if (mu_pick_is_allowed(&pick->hosts[i], job) && mu_pick_may_fit(&pick->hosts[i], job)) {
             return false;
         }
     }

@@ -103,13 +103,53 @@ speed_milli(const struct mu_pick_host *host, const struct mu_job *job)
                                  : host->spare_milli / (host->weight + mu_pick_weight(job));
 }
 
-static bool
-is_clearly_better(const struct mu_pick *pick, const struct mu_pick_host *host, int64_t speed)
-{
-    int64_t cores = (host->node->load->cpu_capacity_milli + CORE_MILLI - 1) / CORE_MILLI;
+/* What the nodes that suit a job could do for it. Read once per task, not once per node. */
+struct alternatives {
+    bool is_known;
+    int64_t spare_milli; /* Of all together. */
+    /* The two that give a task the most CPU time, of those that make progress. */
+    const struct mu_pick_host *fastest[2];
+};
 
-    return !host->is_saturated && host->spare_milli / cores >= speed * BETTER_FACTOR &&
-           pick->scene->wall_ms - host->progress_ms < MU_PICK_PATIENCE_MS;
+static int64_t
+core_speed_milli(const struct mu_pick_host *host)
+{
+    if (!host) {
+        return -1;
+    }
+    return host->spare_milli /
+           (((int64_t)host->node->load->cpu_capacity_milli + CORE_MILLI - 1) / CORE_MILLI);
+}
+
+static bool
+is_alternative(const struct mu_pick_host *host, const struct mu_job *job)
+{
+    return host->spare_milli > 0 && mu_pick_is_suitable(host, job);
+}
+
+static struct alternatives
+alternatives_find(const struct mu_pick *pick, const struct mu_job *job)
+{
+    struct alternatives found = {.is_known = true};
+
+    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+        const struct mu_pick_host *host = &pick->hosts[i];
+
+        if (!is_alternative(host, job)) {
+            continue;
+        }
+        found.spare_milli += host->spare_milli;
+        if (host->is_saturated || pick->scene->wall_ms - host->progress_ms >= MU_PICK_PATIENCE_MS) {
+            continue;
+        }
+        if (core_speed_milli(host) > core_speed_milli(found.fastest[0])) {
+            found.fastest[1] = found.fastest[0];
+            found.fastest[0] = host;
+        } else if (core_speed_milli(host) > core_speed_milli(found.fastest[1])) {
+            found.fastest[1] = host;
+        }
+    }
+    return found;
 }
 
 /* Whether the task is better off waiting for another node. That holds if other work saturates
@@ -117,25 +157,22 @@ is_clearly_better(const struct mu_pick *pick, const struct mu_pick_host *host, i
  * the remaining tasks before this node finishes one. */
 static bool
 is_passed_over(const struct mu_pick *pick, const struct mu_pick_host *host,
-               const struct mu_pick_turn *turn, enum fit fit)
+               const struct mu_pick_turn *turn, enum fit fit, struct alternatives *all)
 {
     int64_t speed = speed_milli(host, turn->job);
     int64_t remaining = mu_job_waiting(turn->job) - turn->granted;
-    int64_t others_milli = 0;
-    bool has_better = false;
+    int64_t others_milli;
+    bool has_better;
 
     if (speed < 0 || (!host->is_saturated && !turn->is_short) ||
         pick->scene->wall_ms - turn->since_ms >= MU_PICK_PATIENCE_MS) {
         return false;
     }
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
-        const struct mu_pick_host *other = &pick->hosts[i];
-
-        if (other != host && other->spare_milli > 0 && mu_pick_is_suitable(other, turn->job)) {
-            others_milli += other->spare_milli;
-            has_better |= is_clearly_better(pick, other, speed);
-        }
+    if (!all->is_known) {
+        *all = alternatives_find(pick, turn->job);
     }
+    others_milli = all->spare_milli - (is_alternative(host, turn->job) ? host->spare_milli : 0);
+    has_better = core_speed_milli(all->fastest[all->fastest[0] == host]) >= speed * BETTER_FACTOR;
     if (host->is_saturated) {
         return has_better;
     }
@@ -172,6 +209,7 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
 {
     uint32_t queue = mu_pick_queue(pick->scene, turn->job);
     const struct mu_pick_host *passed = NULL;
+    struct alternatives alternatives = {0};
     struct offer best = {0};
 
     for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
@@ -179,7 +217,7 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
         struct offer offer = {.host = host};
         enum fit fit;
 
-        if (host->node->obstacle || !mu_pick_is_allowed(host->node, turn->job) ||
+        if (host->node->obstacle || !mu_pick_is_allowed(host, turn->job) ||
             !mu_pick_queue_has_room(pick, host, queue)) {
             continue;
         }
@@ -191,7 +229,7 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
         if (!is_better(&offer, &best)) {
             continue;
         }
-        if (!is_passed_over(pick, host, turn, fit)) {
+        if (!is_passed_over(pick, host, turn, fit, &alternatives)) {
             best = offer;
         } else if (fit == FIT_FREE) {
             passed = host;

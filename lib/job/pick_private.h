@@ -36,9 +36,16 @@ struct mu_pick_task {
     const struct mu_job *job;
 };
 
+/* The last answer of mu_pick_is_allowed() for a node. */
+struct mu_pick_permit {
+    const struct mu_job *job;
+    bool is_allowed;
+};
+
 /* The account of one node. */
 struct mu_pick_host {
     const struct mu_job_node *node;
+    struct mu_pick_permit *permit;
     struct mu_pick_pool *pools;        /* Parallel to the node's rooms. */
     struct mu_pick_pool *cpu, *memory; /* Each may be null. */
     MU_VEC(struct mu_pick_task) tasks; /* Those in the table, oldest first. */
@@ -153,7 +160,7 @@ uint32_t mu_pick_queue(const struct mu_job_scene *scene, const struct mu_job *jo
 bool mu_pick_queue_has_room(const struct mu_pick *pick, const struct mu_pick_host *host,
                             uint32_t queue);
 /* Whether the options of the job allow the node, and the node has not refused the job. */
-bool mu_pick_is_allowed(const struct mu_job_node *node, const struct mu_job *job);
+bool mu_pick_is_allowed(const struct mu_pick_host *host, const struct mu_job *job);
 /* Whether the node's capacities are large enough, or might be: some are not always known. */
 bool mu_pick_may_fit(const struct mu_pick_host *host, const struct mu_job *job);
 /* Whether the node takes the job, and would have enough capacity if no task ran there. */

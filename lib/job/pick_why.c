@@ -79,7 +79,7 @@ obstacle_why(const struct mu_job_scene *scene, const struct mu_job *job, struct 
 static bool
 is_open(const struct mu_pick_host *host, const struct mu_job *job)
 {
-    return !host->node->obstacle && mu_pick_is_allowed(host->node, job);
+    return !host->node->obstacle && mu_pick_is_allowed(host, job);
 }
 
 /* Why no node takes the job, whatever it needs; null if one does. */
@@ -94,7 +94,7 @@ closed_why(const struct question *question)
         if (is_open(&question->pick->hosts[i], job)) {
             return NULL;
         }
-        if (!shut && mu_pick_is_allowed(&scene->nodes[i], job)) {
+        if (!shut && mu_pick_is_allowed(&question->pick->hosts[i], job)) {
             shut = &scene->nodes[i];
         }
     }
@@ -199,7 +199,7 @@ unsuitable_why(const struct question *question)
     for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
 
-        if (mu_pick_is_allowed(host->node, question->job) && mu_pick_may_fit(host, question->job)) {
+        if (mu_pick_is_allowed(host, question->job) && mu_pick_may_fit(host, question->job)) {
             may_fit |= !host->node->obstacle;
             shut = host->node->obstacle && !shut ? host->node : shut;
         }

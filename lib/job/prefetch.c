@@ -37,16 +37,11 @@ mu_job_prefetch_find(const struct mu_jobs *jobs, const struct mu_job_prefetch_no
     struct mu_job_prefetch prefetch = {0};
     uint32_t busy = 0;
 
-    for (uint32_t i = 0; node->cpus > 0 && i < jobs->runs_count; i++) {
-        const struct mu_job_run *run = &jobs->runs[i];
-        const struct mu_job *job;
-        bool is_bulk;
+    for (size_t i = 0; node->cpus > 0 && i < node->runs_count; i++) {
+        const struct mu_job_run *run = mu_job_table_find_run(jobs, node->runs[i]);
+        const struct mu_job *job = mu_job_table_find(jobs, run->job);
+        bool is_bulk = mu_pick_is_plain(job) && !*job->series;
 
-        if (run->node_id != node->id || run->life != node->life) {
-            continue;
-        }
-        job = mu_job_table_find(jobs, run->job);
-        is_bulk = mu_pick_is_plain(job) && !*job->series;
         if (run->number <= node->started) {
             busy += is_bulk && !has_finished(node, run->number);
         } else if (!is_bulk || *job->resource || job->is_once || run->stop != MU_JOB_STOP_NONE) {

@@ -21,8 +21,8 @@ enum {
 };
 
 struct mu_job_prefetch_node {
-    uint32_t id;
-    uint64_t life;
+    const uint64_t *runs;     /* The numbers of its runs in the table, in order. */
+    size_t runs_count;
     uint32_t cpus;            /* 0: the capacity is declared, and the pick never exceeds it. */
     uint64_t started;         /* Its runs up to this number have been started. */
     const uint64_t *finished; /* Runs that have finished, but might still be in the table. */

@@ -6,6 +6,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "job/downgrade.h"
+
+enum { PATIENCE_MS = 10 * 1000 };
 
 /* The encoding of release 0.2. */
 static void
@@ -147,4 +150,36 @@ mu_job_spec_read(struct mu_span bytes, struct mu_arena *arena,
     mu_reader_init(&reader, bytes);
     mu_job_spec_visit(&archive, ret_spec);
     return mu_reader_is_done(&reader) && ret_spec->words_count > 0 ? 0 : -EBADMSG;
+}
+
+bool
+mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, const char *node,
+                  struct mu_arena *arena, struct mu_job_order *ret_order)
+{
+    struct mu_job_spec spec;
+
+    *ret_order = (struct mu_job_order){.number = run->number,
+                                       .job = job->id,
+                                       .part = run->part,
+                                       .parts = job->parts,
+                                       .index = mu_job_task_index(job, run->part),
+                                       .cpu = mu_job_declared_need(job, "cpu"),
+                                       .memory_mib = mu_job_declared_need(job, "memory"),
+                                       .tries = run->tries,
+                                       .due_ms = job->due_ms,
+                                       .limit_ms = job->limit_ms,
+                                       .patience_ms = PATIENCE_MS,
+                                       .node = node,
+                                       .name = job->name,
+                                       .user = job->user,
+                                       .schedule = job->resource[0] ? job->series : "",
+                                       .spec = {.folder = "", .output = ""}};
+    if (mu_job_downgrade_has_lost_indexes(job)) {
+        return true;
+    }
+    if (mu_job_spec_read(job->spec, arena, &spec) < 0) {
+        return false;
+    }
+    ret_order->spec = spec;
+    return true;
 }

@@ -65,6 +65,12 @@ void mu_job_spec_visit(struct mu_archive *archive, struct mu_job_spec *spec);
 void mu_job_order_visit(struct mu_archive *archive, struct mu_job_order *order);
 void mu_job_result_visit(struct mu_archive *archive, struct mu_job_result *result);
 
+/* Makes the order for 'run' on the node called 'node'; it borrows from the arguments. Returns
+ * false if the spec is of a newer version. The order then has no command, so that the run is
+ * refused unless it has started already. */
+bool mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, const char *node,
+                       struct mu_arena *arena, struct mu_job_order *ret_order);
+
 /* Returns the name of the output file of a run, or an empty string. In a pattern, %j and %A
  * are the job ID, %a the task index, %x the job name, %N the node and %% a per cent sign. */
 const char *mu_job_order_output(const struct mu_job_order *order, struct mu_arena *arena);

@@ -55,12 +55,22 @@ struct mu_load {
 struct mu_loads {
     const struct mu_load *items;
     uint32_t count;
+    bool is_sorted; /* By node ID. */
 };
 
 /* The cluster properties that govern measuring. */
 struct mu_load_policy {
     int32_t threshold; /* balance-threshold, in per cent. */
     int64_t hold_ms;   /* balance-hold */
+};
+
+/* What a node that measures itself needs to know of the cluster. */
+struct mu_load_context {
+    struct mu_load_policy policy;
+    uint32_t reporters_count; /* The nodes that send reports. */
+    bool has_jobs;            /* Tasks run on this node. */
+    bool has_targets;         /* It is known which resources are active on this node. */
+    uint64_t targets_sum;     /* Changes when they do. */
 };
 
 struct mu_load_shortage {

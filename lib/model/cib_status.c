@@ -46,6 +46,12 @@ enum word {
     WORD_NODE_FENCED,
     WORD_NODE_IN_MAINTENANCE,
     WORD_HELD,
+    WORD_REMOTE_STATE,
+    WORD_AVOID,
+    WORD_ARMED,
+    WORD_DELAYED,
+    WORD_FENCING_PAUSED,
+    WORD_WITHOUT_REMOTE,
     WORD_CLASS,
     WORD_PROVIDER,
     WORD_TYPE,
@@ -92,6 +98,12 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_NODE_FENCED] = "node_fenced",
     [WORD_NODE_IN_MAINTENANCE] = "node_in_maintenance",
     [WORD_HELD] = "held",
+    [WORD_REMOTE_STATE] = "muster-remote-state",
+    [WORD_AVOID] = "muster-avoid",
+    [WORD_ARMED] = "muster-armed",
+    [WORD_DELAYED] = "muster-reconnect-delayed",
+    [WORD_FENCING_PAUSED] = "muster-remote-fencing-paused",
+    [WORD_WITHOUT_REMOTE] = "muster-without-remote",
     [WORD_CLASS] = "class",
     [WORD_PROVIDER] = "provider",
     [WORD_TYPE] = "type",
@@ -110,6 +122,13 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
 static_assert((int)WORDS_OWN_COUNT == (int)MU_CIB_STATUS_OP_WORDS,
               "the names of operations follow our own");
 
+const char *const mu_cib_status_remote_states[MU_REMOTE_STATE_DOWN + 1] = {
+    [MU_REMOTE_STATE_ONLINE] = "online",
+    [MU_REMOTE_STATE_HELD] = "held",
+    [MU_REMOTE_STATE_UNCLEAN] = "unclean",
+    [MU_REMOTE_STATE_DOWN] = "down",
+};
+
 struct reader {
     struct mu_arena *arena;  /* Of the snapshot. */
     struct mu_arena scratch; /* Gone after reading. */
@@ -123,6 +142,8 @@ struct reader {
     MU_VEC(const char *) flight_nodes; /* Names, beside 'flights'. */
     MU_VEC(struct mu_status_duration) durations;
     MU_VEC(const char *) absent_nodes;
+    bool is_remote_fencing_paused;
+    bool is_without_remote;
     /* Of the node that is open. */
     MU_VEC(struct mu_pair) attributes;
     MU_VEC(struct mu_pair) utilization;
@@ -282,8 +303,34 @@ node_attribute_read(struct reader *reader, struct mu_status_node *node,
     case WORD_HELD:
         since_read(attr->value, &node->is_held, &ignored_ms);
         break;
+    case WORD_REMOTE_STATE:
+        text = text_of(reader, attr->value);
+        for (unsigned i = MU_REMOTE_STATE_ONLINE; i <= MU_REMOTE_STATE_DOWN; i++) {
+            if (strcmp(text, mu_cib_status_remote_states[i]) == 0) {
+                node->remote_state = (enum mu_remote_state)i;
+            }
+        }
+        break;
+    case WORD_ARMED:
+        node->is_armed = mu_text_equal(text_of(reader, attr->value), "true");
+        break;
+    case WORD_DELAYED:
+        node->is_reconnect_delayed = mu_text_equal(text_of(reader, attr->value), "true");
+        break;
+    case WORD_AVOID:
+        node->avoid = text_of(reader, attr->value);
+        break;
     default: /* Attributes that mean nothing to us. */
         break;
+    }
+}
+
+static void
+status_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
+{
+    for (unsigned i = 0; i < tag->attributes_count; i++) {
+        reader->is_remote_fencing_paused |= tag->attributes[i].word == WORD_FENCING_PAUSED;
+        reader->is_without_remote |= tag->attributes[i].word == WORD_WITHOUT_REMOTE;
     }
 }
 
@@ -440,6 +487,9 @@ element_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
         break;
     case WORD_LRM_RESOURCE:
         resource_read(reader, tag);
+        break;
+    case WORD_STATUS:
+        status_read(reader, tag);
         break;
     case WORD_NODE_STATE:
         node_read(reader, tag);
@@ -607,6 +657,53 @@ node_cmp(const void *a, const void *b)
     return order != 0 ? order : strcmp(left->id, right->id);
 }
 
+/* A remote node that the configuration does not have exists as long as a member has a record of
+ * its connection; a state without one is a leftover. */
+static void
+removed_remotes_merge(struct reader *reader, const struct mu_config *config)
+{
+    struct mu_index connections;
+    MU_VEC(const char *) names = {0};
+    size_t kept = 0;
+
+    mu_index_init(&connections, &reader->scratch);
+    for (size_t i = 0; i < reader->nodes.count; i++) {
+        for (uint32_t k = 0; k < reader->nodes.items[i].resources_count; k++) {
+            const struct mu_status_resource *known = &reader->nodes.items[i].resources[k];
+
+            if (known->ops_count > 0 && mu_config_is_connection(known->provider, known->type) &&
+                mu_config_find_resource(config, known->id) == MU_CONFIG_NONE &&
+                !mu_config_find_node(config, known->id) &&
+                mu_index_add(&connections, known->id, (uint32_t)names.count)) {
+                *mu_vec_add(&reader->scratch, &names) = known->id;
+            }
+        }
+    }
+    for (size_t i = 0; i < reader->nodes.count; i++) {
+        struct mu_status_node node = reader->nodes.items[i];
+        uint32_t found = mu_index_find(&connections, node.name);
+
+        if (found != MU_INDEX_NONE) {
+            names.items[found] = NULL;
+            node.is_remote = true;
+        }
+        if (!node.is_remote || found != MU_INDEX_NONE || node.config_node != MU_CONFIG_NONE ||
+            node.remote_state != MU_REMOTE_STATE_UNSET) {
+            reader->nodes.items[kept++] = node;
+        }
+    }
+    reader->nodes.count = kept;
+    for (size_t i = 0; i < names.count; i++) {
+        if (names.items[i]) {
+            *mu_vec_add(&reader->scratch, &reader->nodes) =
+                (struct mu_status_node){.name = names.items[i],
+                                        .id = names.items[i],
+                                        .config_node = MU_CONFIG_NONE,
+                                        .is_remote = true};
+        }
+    }
+}
+
 /* Joins the states that were read with the nodes that are configured. States
  * find their node by id, then by name. */
 static void
@@ -657,6 +754,7 @@ nodes_merge(struct reader *reader, const struct mu_config *config)
                                         .config_node = i};
         }
     }
+    removed_remotes_merge(reader, config);
     for (size_t i = 0; i < reader->nodes.count; i++) {
         struct mu_status_node *node = &reader->nodes.items[i];
 
@@ -758,6 +856,8 @@ snapshot_make(struct reader *reader, const struct mu_config *config,
     status->durations_count = (uint32_t)reader->durations.count;
     status->absent_nodes = reader->absent_nodes.items;
     status->absent_nodes_count = (uint32_t)reader->absent_nodes.count;
+    status->is_remote_fencing_paused = reader->is_remote_fencing_paused;
+    status->is_without_remote = reader->is_without_remote;
     snapshot->config = config;
     snapshot->status = status;
     snapshot->now_ms = now_ms;

@@ -29,4 +29,7 @@ MU_NODISCARD int mu_cib_status_read_cib(struct mu_arena *arena,
 void mu_cib_status_write(const struct mu_status *status, unsigned indent,
                          struct mu_text_buffer *text);
 
+/* Values of the attribute muster-remote-state, by enum mu_remote_state; null for UNSET. */
+extern const char *const mu_cib_status_remote_states[MU_REMOTE_STATE_DOWN + 1];
+
 #endif /* MU_MODEL_CIB_STATUS_H */

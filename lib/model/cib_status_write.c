@@ -209,18 +209,32 @@ history_write(struct writer *writer, const struct mu_status_node *node)
     shut(writer, "lrm");
 }
 
+/* Pacemaker records no daemon and no join for a remote node. */
 static void
-node_write(struct writer *writer, const struct mu_status_node *node)
+remote_write(struct writer *writer, const struct mu_status_node *node)
+{
+    bool is_up = node->remote_state == MU_REMOTE_STATE_UNSET
+                     ? node->is_member
+                     : node->remote_state == MU_REMOTE_STATE_ONLINE ||
+                           node->remote_state == MU_REMOTE_STATE_HELD;
+
+    attribute(writer, "remote_node", "true");
+    attribute(writer, "in_ccm", is_up ? "true" : "false");
+    attribute(writer, "muster-remote-state", mu_cib_status_remote_states[node->remote_state]);
+    if (node->remote_state == MU_REMOTE_STATE_HELD && node->expected == MU_EXPECTED_DOWN) {
+        attribute(writer, "expected", mu_names_expected(node->expected));
+    }
+    attribute(writer, "muster-avoid", node->avoid);
+    attribute(writer, "muster-reconnect-delayed", node->is_reconnect_delayed ? "true" : NULL);
+    attribute(writer, "muster-armed", node->is_armed ? "true" : NULL);
+}
+
+static void
+member_write(struct writer *writer, const struct mu_status_node *node)
 {
     static const char *const flags[2] = {"false", "true"};
     static const char *const process[2] = {"offline", "online"};
 
-    open(writer, "node_state");
-    attribute(writer, "id", node->id);
-    attribute(writer, "uname", node->name);
-    if (node->is_remote) {
-        attribute(writer, "remote_node", "true");
-    }
     if (!node->is_member_unknown) {
         since_write(writer, "in_ccm", node->is_member, node->member_since_ms,
                     flags);
@@ -232,6 +246,15 @@ node_write(struct writer *writer, const struct mu_status_node *node)
     if (node->is_held) {
         attribute(writer, "held", "true");
     }
+}
+
+static void
+node_write(struct writer *writer, const struct mu_status_node *node)
+{
+    open(writer, "node_state");
+    attribute(writer, "id", node->id);
+    attribute(writer, "uname", node->name);
+    (node->is_remote ? remote_write : member_write)(writer, node);
     if (node->is_in_maintenance) {
         attribute(writer, "node_in_maintenance", "true");
     }
@@ -330,6 +353,9 @@ mu_cib_status_write(const struct mu_status *status, unsigned indent,
     struct writer writer = {text, indent};
 
     open(&writer, "status");
+    attribute(&writer, "muster-remote-fencing-paused",
+              status->is_remote_fencing_paused ? "true" : NULL);
+    attribute(&writer, "muster-without-remote", status->is_without_remote ? "true" : NULL);
     inside(&writer);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         if (status->nodes[i].is_seen) {

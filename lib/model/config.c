@@ -56,12 +56,18 @@ mu_config_only_keeps(const struct mu_config *config, const char *id)
 const struct mu_config_node *
 mu_config_find_node(const struct mu_config *config, const char *name)
 {
-    for (uint32_t i = 0; i < config->nodes_count; i++) {
-        if (strcmp(config->nodes[i].name, name) == 0) {
-            return &config->nodes[i];
-        }
+    uint32_t index = mu_index_find(&config->nodes_index, name);
+
+    return index < config->nodes_count ? &config->nodes[index] : NULL;
+}
+
+const char *
+mu_config_node_kind(const struct mu_config_node *node, bool is_remote)
+{
+    if (node ? node->kind != MU_NODE_REMOTE : !is_remote) {
+        return "cluster";
     }
-    return NULL;
+    return node && node->container != MU_CONFIG_NONE ? "container" : "remote";
 }
 
 const char *

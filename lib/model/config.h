@@ -87,7 +87,7 @@ enum mu_resource_kind {
     MU_RESOURCE_PRIMITIVE,
     MU_RESOURCE_GROUP,
     MU_RESOURCE_CLONE,  /* Promotable or not is a meta attribute. */
-    MU_RESOURCE_BUNDLE, /* Read and kept; not run yet. */
+    MU_RESOURCE_BUNDLE, /* See config_bundle.h. */
 };
 
 enum mu_agent_class {
@@ -154,14 +154,30 @@ struct mu_config_resource {
     bool is_legacy_master;                 /* Written as <master>. */
     const char *template_id;               /* Or null. */
     const struct mu_config_bundle *bundle; /* Bundles only, else null. */
-    bool is_only_kept; /* Not run yet: a bundle, the connection to a remote
-                          node (ocf:pacemaker:remote), or what holds one. */
+    bool is_implied;      /* The document does not have it: "remote-node" or a bundle does. */
+    uint32_t remote_node; /* A connection: index into 'nodes' of its node. Else NONE. */
+    uint32_t guest_node;  /* A container: index into 'nodes' of the node in it. Else NONE. */
+    uint32_t container;   /* The resource that its meta attribute "container" names, or NONE. */
+    bool is_only_kept;    /* A bundle, a connection, or what holds one or is in one: left alone
+                             while mu_status.is_without_remote. */
+};
+
+enum mu_remote_kind {
+    MU_REMOTE_KIND_NONE,   /* A member. */
+    MU_REMOTE_KIND_REMOTE, /* A machine of its own. */
+    MU_REMOTE_KIND_GUEST,  /* Inside a resource. */
+    MU_REMOTE_KIND_BUNDLE, /* Inside a replica of a bundle. */
 };
 
 struct mu_config_node {
     const char *id;   /* The CIB's id, normally the Corosync node id. */
     const char *name; /* uname */
     enum { MU_NODE_MEMBER, MU_NODE_REMOTE, MU_NODE_PING } kind;
+    enum mu_remote_kind remote_kind; /* NONE unless 'kind' is REMOTE. */
+    uint32_t connection; /* Index into 'resources'. NONE for a member, and for the <node> of a
+                            remote node whose connection has been removed. */
+    uint32_t container;  /* Index into 'resources' for GUEST and BUNDLE, else NONE. */
+    bool is_implied;     /* The document has no <node> for it. */
     int32_t score;
     struct mu_config_blocks attributes;
     struct mu_config_blocks utilization;
@@ -412,10 +428,12 @@ struct mu_config {
     struct mu_config_blocks properties; /* All property sets, by precedence. */
     struct mu_config_blocks resource_defaults;
     struct mu_config_blocks op_defaults;
-    const struct mu_config_node *nodes;
+    const struct mu_config_node *nodes; /* Implied ones come last. */
     uint32_t nodes_count;
+    struct mu_index nodes_index; /* Name to index into 'nodes'. */
     const struct mu_config_resource *resources; /* Top-level ones in document
-                                       order, each followed by its children. */
+                                       order, each followed by its children; then
+                                       the connections of guest nodes. */
     uint32_t resources_count;
     struct mu_index resources_index; /* Id to index into 'resources'. */
     const struct mu_config_location *locations;
@@ -494,6 +512,9 @@ bool mu_config_only_keeps(const struct mu_config *config, const char *id);
 /* Returns the node called 'name', or null. */
 const struct mu_config_node *mu_config_find_node(const struct mu_config *config,
                                                  const char *name);
+
+/* Returns the value of the node attribute #kind. 'is_remote' decides if 'node' is null. */
+const char *mu_config_node_kind(const struct mu_config_node *node, bool is_remote);
 
 /* Returns the first value of 'name' in 'blocks' whose rule holds, or null.
  * 'next' as in mu_rule_is_true(). */

@@ -219,3 +219,18 @@ mu_config_blocks_check_options(struct mu_config_reader *reader,
         }
     }
 }
+
+struct mu_config_blocks
+mu_config_blocks_make(struct mu_arena *arena, const struct mu_pair *pairs, size_t count)
+{
+    struct mu_config_block *block = mu_arena_new(arena, struct mu_config_block, 1);
+    struct mu_pair *kept = mu_arena_new(arena, struct mu_pair, count);
+
+    for (size_t i = 0; i < count; i++) {
+        if (pairs[i].value) {
+            kept[block->pairs_count++] = pairs[i];
+        }
+    }
+    block->pairs = kept;
+    return (struct mu_config_blocks){.blocks = block, .count = block->pairs_count > 0 ? 1 : 0};
+}

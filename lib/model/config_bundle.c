@@ -127,7 +127,7 @@ storages_read(struct mu_config_reader *reader,
     bundle->storages_count = (uint32_t)storages.count;
 }
 
-const struct mu_config_bundle *
+struct mu_config_bundle *
 mu_config_bundle_read(struct mu_config_reader *reader,
                       const struct mu_doc_element *element)
 {

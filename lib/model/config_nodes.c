@@ -32,6 +32,7 @@ node_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     node->kind = MU_NODE_MEMBER;
     if (type && strcmp(type, "remote") == 0) {
         node->kind = MU_NODE_REMOTE;
+        node->remote_kind = MU_REMOTE_KIND_REMOTE;
     } else if (type && strcmp(type, "ping") == 0) {
         node->kind = MU_NODE_PING;
     } else if (type && !mu_names_is_among(type, "member normal")) {
@@ -56,10 +57,9 @@ mu_config_nodes_read(struct mu_config_reader *reader)
         mu_doc_first_named(reader->root, "nodes");
     const struct mu_doc_element *element =
         section ? mu_doc_first_named(section, "node") : NULL;
-    MU_VEC(struct mu_config_node) nodes = {0};
 
     for (; element; element = mu_doc_next_named(element, "node")) {
-        struct mu_config_node node = {0};
+        struct mu_config_node node = {.connection = MU_CONFIG_NONE, .container = MU_CONFIG_NONE};
 
         if (!mu_config_reader_may_go_on(reader)) {
             return;
@@ -67,22 +67,22 @@ mu_config_nodes_read(struct mu_config_reader *reader)
         if (!node_read(reader, element, &node)) {
             continue;
         }
-        if (!mu_index_add(&reader->nodes_index, node.name,
-                          (uint32_t)nodes.count)) {
+        if (!mu_index_add(&config->nodes_index, node.name,
+                          (uint32_t)reader->nodes.count)) {
             mu_config_reader_reject(reader, element, -EEXIST,
                                     "a node with this name already exists");
             continue;
         }
-        if (nodes.count == MU_NODES_COUNT_MAX) {
+        if (reader->nodes.count == MU_NODES_COUNT_MAX) {
             /* Release 0.2 accepts this; the replica refuses it from a later level on. */
             mu_config_reader_warn(reader, section,
                                   "too many nodes: a cluster can have at most %d",
                                   MU_NODES_COUNT_MAX);
         }
-        *mu_vec_add(reader->arena, &nodes) = node;
+        *mu_vec_add(reader->arena, &reader->nodes) = node;
     }
-    config->nodes = nodes.items;
-    config->nodes_count = (uint32_t)nodes.count;
+    config->nodes = reader->nodes.items;
+    config->nodes_count = (uint32_t)reader->nodes.count;
 }
 
 /* Devices that do not exist are kept: they may be configured next. */

@@ -97,6 +97,13 @@ objects_count(const struct mu_doc *doc)
     return count;
 }
 
+static bool
+is_self_contained(const struct mu_config_resource *resource)
+{
+    return !resource->is_only_kept && resource->guest_node == MU_CONFIG_NONE &&
+           resource->container == MU_CONFIG_NONE;
+}
+
 /* Tells whether others see the same resource in both, which is 'first' places
  * further in 'config'. */
 static bool
@@ -107,7 +114,9 @@ is_same_place(const struct mu_config_resource *former,
                           ? MU_CONFIG_NONE
                           : resource->parent + first;
 
-    return strcmp(former->id, resource->id) == 0 &&
+    /* Connections and containers are tied to nodes and resources outside the part. */
+    return is_self_contained(former) && is_self_contained(resource) &&
+           strcmp(former->id, resource->id) == 0 &&
            former->kind == resource->kind &&
            former->agent_class == resource->agent_class &&
            former->parent == parent &&

@@ -108,7 +108,7 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
     mu_index_init(&reader.config->resources_index, arena);
     mu_index_init(&reader.elements_index, &scratch);
     mu_index_init(&reader.named_index, &scratch);
-    mu_index_init(&reader.nodes_index, &scratch);
+    mu_index_init(&reader.config->nodes_index, arena);
     mu_index_init(&reader.blocks_index, &scratch);
     mu_index_init(&reader.ops_index, &scratch);
 
@@ -117,6 +117,7 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
         properties_read(&reader);
         mu_config_nodes_read(&reader);
         mu_config_resources_read(&reader);
+        mu_config_implied_add(&reader);
         mu_config_constraints_read(&reader);
         mu_config_levels_read(&reader);
         mu_config_alerts_read(&reader);

@@ -38,7 +38,7 @@ struct mu_config_reader {
     MU_VEC(const struct mu_doc_element *) elements;
     struct mu_index named_index; /* Id to 'named'. */
     MU_VEC(struct mu_config_named) named;
-    struct mu_index nodes_index; /* Name to config->nodes. */
+    MU_VEC(struct mu_config_node) nodes; /* Become config->nodes. */
     MU_VEC(struct mu_config_warning) warnings;
     MU_VEC(struct mu_config_fault) faults; /* What LENIENT has let pass. */
     struct mu_index blocks_index; /* Id to 'blocks': sets used again by id-ref
@@ -141,6 +141,10 @@ struct mu_config_blocks
 mu_config_blocks_read(struct mu_config_reader *reader,
                       const struct mu_config_blocks_source *source);
 
+/* Returns one block of those 'pairs' that have a value. */
+struct mu_config_blocks mu_config_blocks_make(struct mu_arena *arena, const struct mu_pair *pairs,
+                                              size_t count);
+
 /* Judges typed values of meta attributes, of options. */
 void mu_config_blocks_check_meta(struct mu_config_reader *reader,
                                  const struct mu_doc_element *owner);
@@ -163,10 +167,18 @@ void mu_config_ops_read(struct mu_config_reader *reader,
                         const struct mu_doc_element *element,
                         const struct mu_doc_element *template,
                         struct mu_config_resource *resource);
+/* config_implied.c: adds the connections of guest nodes to the resources, makes a node of
+ * every connection, and ties connections, containers and nodes together. */
+void mu_config_implied_add(struct mu_config_reader *reader);
 /* config_bundle.c. */
-const struct mu_config_bundle *
-mu_config_bundle_read(struct mu_config_reader *reader,
-                      const struct mu_doc_element *element);
+struct mu_config_bundle *mu_config_bundle_read(struct mu_config_reader *reader,
+                                               const struct mu_doc_element *element);
+/* config_bundle_parts.c: completes the bundle 'resource', which will be the last one so far, at
+ * 'index'. Returns its children, on the scratch arena. */
+const struct mu_config_resource *mu_config_bundle_imply(struct mu_config_reader *reader,
+                                                        const struct mu_doc_element *element,
+                                                        struct mu_config_resource *resource,
+                                                        uint32_t index);
 void mu_config_constraints_read(struct mu_config_reader *reader);
 void mu_config_alerts_read(struct mu_config_reader *reader);
 

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "model/config_bundle.h"
 #include "model/config_read.h"
 #include "model/names.h"
 
@@ -207,8 +208,6 @@ resource_read(struct tree *tree, const struct mu_doc_element *element,
             return false;
         }
         mu_config_ops_read(reader, element, template, &resource);
-    } else if (resource.kind == MU_RESOURCE_BUNDLE) {
-        resource.bundle = mu_config_bundle_read(reader, element);
     }
     blocks_read(reader, element, template, &resource);
     if (!mu_index_add(&reader->config->resources_index, resource.id, index)) {
@@ -249,11 +248,9 @@ may_hold(enum mu_resource_kind parent, enum mu_resource_kind child)
 static void
 children_judge(struct mu_config_reader *reader,
                const struct mu_doc_element *element,
-               const struct mu_config_resource *resource)
+               enum mu_resource_kind kind, uint32_t count)
 {
-    uint32_t count = resource->children_count;
-
-    switch (resource->kind) {
+    switch (kind) {
     case MU_RESOURCE_PRIMITIVE:
         break;
     case MU_RESOURCE_GROUP:
@@ -288,6 +285,10 @@ children_read(struct tree *tree, const struct mu_doc_element *element,
               uint32_t self)
 {
     uint32_t first = (uint32_t)tree->resources.count;
+    /* The clone that a bundle implies holds what the bundle may hold. */
+    enum mu_resource_kind holder = tree->resources.items[self].is_implied
+                                       ? MU_RESOURCE_BUNDLE
+                                       : tree->resources.items[self].kind;
     MU_VEC(const struct mu_doc_element *) elements = {0};
     struct mu_config_resource *resource;
 
@@ -301,12 +302,12 @@ children_read(struct tree *tree, const struct mu_doc_element *element,
         if (!kind_of(child, &kind)) {
             continue;
         }
-        if (!may_hold(tree->resources.items[self].kind, kind)) {
+        if (!may_hold(holder, kind)) {
             mu_config_reader_reject(
                 tree->reader, child, -EBADMSG,
                 "this kind of resource is not "
                 "allowed in a %s",
-                mu_names_resource_kind(tree->resources.items[self].kind));
+                mu_names_resource_kind(holder));
             continue;
         }
         if (resource_read(tree, child, self)) {
@@ -316,9 +317,44 @@ children_read(struct tree *tree, const struct mu_doc_element *element,
     resource = &tree->resources.items[self];
     resource->children_count = (uint32_t)elements.count;
     resource->first_child = elements.count > 0 ? first : MU_CONFIG_NONE;
-    children_judge(tree->reader, element, resource);
+    children_judge(tree->reader, element, holder, resource->children_count);
     for (uint32_t i = 0; i < elements.count; i++) {
         children_read(tree, elements.items[i], first + i);
+    }
+}
+
+/* The primitive takes up no capacity of its own: its containers do. */
+static void
+utilization_move(struct tree *tree, uint32_t bundle, uint32_t primitive)
+{
+    struct mu_config_resource *resources = tree->resources.items;
+    const struct mu_config config = {.resources = resources};
+
+    for (int32_t i = 0; i < resources[bundle].bundle->replicas; i++) {
+        resources[mu_config_bundle_replica(&config, bundle, (uint32_t)i).container].utilization =
+            resources[primitive].utilization;
+    }
+    resources[primitive].utilization = (struct mu_config_blocks){0};
+}
+
+/* Adds what bundle 'self' implies, and its primitive. */
+static void
+bundle_read(struct tree *tree, const struct mu_doc_element *element, uint32_t self)
+{
+    struct mu_config_reader *reader = tree->reader;
+    const struct mu_config_resource *parts =
+        mu_config_bundle_imply(reader, element, &tree->resources.items[self], self);
+    uint32_t count = tree->resources.items[self].children_count;
+
+    for (uint32_t i = 0; i < count; i++) {
+        (void)mu_index_add(&reader->config->resources_index, parts[i].id, self + 1 + i);
+        *mu_vec_add(reader->arena, &tree->resources) = parts[i];
+    }
+    if (count > 0 && parts[count - 1].kind == MU_RESOURCE_CLONE) {
+        children_read(tree, element, self + count);
+        if (tree->resources.count > self + count + 1) {
+            utilization_move(tree, self, self + count + 1);
+        }
     }
 }
 
@@ -332,7 +368,11 @@ top_read(struct tree *tree, const struct mu_doc_element *element)
         !resource_read(tree, element, MU_CONFIG_NONE)) {
         return;
     }
-    children_read(tree, element, (uint32_t)first);
+    if (kind == MU_RESOURCE_BUNDLE) {
+        bundle_read(tree, element, (uint32_t)first);
+    } else {
+        children_read(tree, element, (uint32_t)first);
+    }
 }
 
 /* A tag may name anything; only resources count for constraints. */

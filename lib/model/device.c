@@ -12,6 +12,9 @@
 /* Some devices take one session at a time, and have others to serve. */
 enum { CHECK_MS_MIN = 60000 };
 
+static const char pair_ends[] = "; \t\n";
+static const char pair_name_ends[] = ":=; \t\n";
+
 bool
 mu_device_is_enabled(const struct mu_config *config, uint32_t index)
 {
@@ -77,22 +80,49 @@ port_fixed(const struct mu_params_context *device)
     return NULL;
 }
 
-/* Copies the word at '*at' up to one of 'ends', without the backslashes that
- * let it have them; '*at' is left there. */
+/* Returns the next character of the word at '*at', which ends at one of 'ends' unless a backslash
+ * precedes it. At the end of the word, returns 0 and stays there. */
+static char
+word_next(const char **at, const char *ends)
+{
+    if (!**at || strchr(ends, **at)) {
+        return '\0';
+    }
+    if (**at == '\\' && (*at)[1] != '\0') {
+        (*at)++;
+    }
+    return *(*at)++;
+}
+
+/* Copies the word at '*at', and leaves '*at' at its end. */
 static const char *
 word_take(struct mu_arena *arena, const char **at, const char *ends)
 {
-    char *word = mu_arena_new(arena, char, strlen(*at) + 1);
     size_t length = 0;
+    char *word;
 
-    while (**at && !strchr(ends, **at)) {
-        if (**at == '\\' && (*at)[1] != '\0') {
-            (*at)++;
-        }
-        word[length++] = *(*at)++;
+    for (const char *end = *at; word_next(&end, ends);) {
+        length++;
     }
-    word[length] = '\0';
+    word = mu_arena_new(arena, char, length + 1);
+    for (size_t i = 0; i < length; i++) {
+        word[i] = word_next(at, ends);
+    }
     return word;
+}
+
+/* Tells whether the word at '*at' is 'name', and leaves '*at' at its end. It allocates nothing,
+ * because a list of all nodes is searched for each node. */
+static bool
+word_match(const char **at, const char *ends, const char *name)
+{
+    bool is_equal = true;
+
+    for (char next; (next = word_next(at, ends)); name += *name != '\0') {
+        is_equal = is_equal && (next == *name || mu_text_casecmp((char[]){next, '\0'},
+                                                                 (char[]){*name, '\0'}) == 0);
+    }
+    return is_equal && !*name;
 }
 
 /* Takes the next pair at '*at'; its value is empty when it is none. False at
@@ -100,16 +130,14 @@ word_take(struct mu_arena *arena, const char **at, const char *ends)
 static bool
 pair_take(struct mu_arena *arena, const char **at, struct mu_pair *ret_pair)
 {
-    static const char blanks[] = "; \t\n";
-
-    *at += strspn(*at, blanks);
+    *at += strspn(*at, pair_ends);
     if (!**at) {
         return false;
     }
-    *ret_pair = (struct mu_pair){word_take(arena, at, ":=; \t\n"), ""};
+    *ret_pair = (struct mu_pair){word_take(arena, at, pair_name_ends), ""};
     if (**at == ':' || **at == '=') {
         (*at)++;
-        ret_pair->value = word_take(arena, at, blanks);
+        ret_pair->value = word_take(arena, at, pair_ends);
     }
     return true;
 }
@@ -117,11 +145,15 @@ pair_take(struct mu_arena *arena, const char **at, struct mu_pair *ret_pair)
 const char *
 mu_device_map_find(struct mu_arena *arena, const char *map, const char *name)
 {
-    struct mu_pair pair;
+    while (*(map += strspn(map, pair_ends))) {
+        bool is_match = word_match(&map, pair_name_ends, name);
 
-    while (pair_take(arena, &map, &pair)) {
-        if (*pair.value && mu_text_casecmp(pair.name, name) == 0) {
-            return pair.value;
+        if (*map == ':' || *map == '=') {
+            const char *value = ++map;
+
+            if (!word_match(&map, pair_ends, "") && is_match) {
+                return word_take(arena, &value, pair_ends);
+            }
         }
     }
     return NULL;
@@ -187,12 +219,12 @@ mu_device_judge(struct mu_arena *arena, const char *name, const char *value)
 }
 
 static bool
-list_has(struct mu_arena *arena, const char *list, const char *name)
+list_has(const char *list, const char *name)
 {
     static const char blanks[] = ",; \t\n";
 
     while (*(list += strspn(list, blanks))) {
-        if (mu_text_casecmp(word_take(arena, &list, blanks), name) == 0) {
+        if (word_match(&list, blanks, name)) {
             return true;
         }
     }
@@ -274,7 +306,7 @@ mu_device_knows(struct mu_arena *arena, const struct mu_params_context *device,
     if (port && ret_port) {
         *ret_port = port;
     }
-    if (port || (list && list_has(arena, list, target))) {
+    if (port || (list && list_has(list, target))) {
         return true;
     }
     if (check && strcmp(check, "static-list") != 0) {
@@ -326,9 +358,10 @@ location_is_of(const struct mu_config_location *location, uint32_t resource)
     return false;
 }
 
+/* Tells whether 'location' bans from the node or, unless 'is_ban', admits to it. */
 static bool
-location_bans(const struct mu_config_location *location,
-              const struct mu_params_context *device)
+location_says(const struct mu_config_location *location,
+              const struct mu_params_context *device, bool is_ban)
 {
     const struct mu_rule_input input = {.now_ms = device->now_ms,
                                         .node_lookup = mu_params_lookup_node,
@@ -337,14 +370,20 @@ location_bans(const struct mu_config_location *location,
                                         .meta_lookup = mu_params_lookup_meta,
                                         .resource_context = device};
 
+    if (is_ban && location->role == MU_ROLE_PROMOTED) {
+        return false;
+    }
     if (location->node) {
-        return location->score <= -MU_SCORE_INFINITY &&
+        return (is_ban ? location->score <= -MU_SCORE_INFINITY : location->score >= 0) &&
                mu_text_casecmp(location->node, device->node->name) == 0;
     }
     for (uint32_t i = 0; i < location->rules_count; i++) {
-        if (!location->rules[i].score_attribute &&
-            location->rules[i].score <= -MU_SCORE_INFINITY &&
-            mu_rule_is_true(location->rules[i].rule, &input, NULL)) {
+        const struct mu_config_location_rule *rule = &location->rules[i];
+        bool is_score = is_ban ? !rule->score_attribute && rule->score <= -MU_SCORE_INFINITY &&
+                                     rule->role != MU_ROLE_PROMOTED
+                               : rule->score_attribute || rule->score >= 0;
+
+        if (is_score && mu_rule_is_true(rule->rule, &input, NULL)) {
             return true;
         }
     }
@@ -371,8 +410,8 @@ mu_device_cover(struct mu_arena *arena, const struct mu_params_context *context,
     return cover;
 }
 
-bool
-mu_device_is_banned(const struct mu_params_context *device)
+static bool
+is_located(const struct mu_params_context *device, bool is_ban)
 {
     const struct mu_config *config = device->config;
 
@@ -384,11 +423,23 @@ mu_device_is_banned(const struct mu_params_context *device)
             at = config->resources[at].parent;
         }
         if (at != MU_CONFIG_NONE &&
-            location_bans(&config->locations[i], device)) {
+            location_says(&config->locations[i], device, is_ban)) {
             return true;
         }
     }
     return false;
+}
+
+bool
+mu_device_is_banned(const struct mu_params_context *device)
+{
+    return is_located(device, true);
+}
+
+bool
+mu_device_is_opted_in(const struct mu_params_context *device)
+{
+    return is_located(device, false);
 }
 
 bool

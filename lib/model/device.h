@@ -84,6 +84,9 @@ enum mu_device_cover mu_device_cover(struct mu_arena *arena,
  * it must not run the agent there. */
 bool mu_device_is_banned(const struct mu_params_context *device);
 
+/* Tells whether a location constraint admits it to that node in an opt-in cluster. */
+bool mu_device_is_opted_in(const struct mu_params_context *device);
+
 /* Tells whether 'level' of the topology is for node 'target'; 'value' is that
  * of the node's attribute 'level->target_attribute', or null. */
 bool mu_device_level_is_for(const struct mu_config_level *level,

@@ -33,6 +33,10 @@ struct mu_exec_request {
     const char *target_port; /* Fencing: the device's name for the node. */
     bool is_beside;          /* Does not wait for the resource's running operation. */
     bool is_return;          /* Fencing: the "on" of a reboot, as opposed to unfencing. */
+    /* The container of a bundle's replica: the name of the replica's node; else null. */
+    const char *replica_node;
+    /* The key file of that node, for a start on a remote node. A member derives it. */
+    struct mu_span replica_key;
 };
 
 struct mu_exec_result {

@@ -267,7 +267,7 @@ number_take(const char **at)
     int64_t number;
 
     *at = text + length;
-    return mu_text_format(copy, sizeof(copy), "%.*s", (int)length, text) &&
+    return length > 0 && mu_text_format(copy, sizeof(copy), "%.*s", (int)length, text) &&
                    mu_text_parse_int64(copy, &number) == 0 && number > 0 && number <= INT32_MAX
                ? number
                : 0;

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/rule_date.h"
 
@@ -160,6 +161,27 @@ picks_seal(struct picks *picks, uint32_t *ret_count)
     return picks->pairs.items;
 }
 
+/* The agent in a replica learns the replica's address. No digest covers it. */
+static void
+replica_address_add(const struct mu_params_context *context, struct picks *picks)
+{
+    const struct mu_config *config = context->config;
+    uint32_t bundle = mu_config_bundle_of(config, context->resource);
+    const struct mu_config_node *node;
+
+    if (bundle == MU_CONFIG_NONE || !config->resources[bundle].bundle->ip_range_start ||
+        mu_config_bundle_primitive(config, bundle) != context->resource) {
+        return;
+    }
+    picks->needs_node = true;
+    node = context->node ? mu_config_find_node(config, context->node->name) : NULL;
+    if (node && node->remote_kind == MU_REMOTE_KIND_BUNDLE) {
+        picks_add_pair(picks, "pcmk_external_ip",
+                       mu_config_lookup(&config->resources[node->connection].params, "addr",
+                                        picks->input, NULL));
+    }
+}
+
 static void
 params_resolve(struct resolver *resolver)
 {
@@ -182,6 +204,7 @@ params_resolve(struct resolver *resolver)
         }
         resource = &config->resources[resource->parent];
     }
+    replica_address_add(resolver->context, &picks);
     resolver->params->needs_node = picks.needs_node;
     resolver->params->params =
         picks_seal(&picks, &resolver->params->params_count);
@@ -362,6 +385,10 @@ clone_meta_add(struct resolver *resolver, struct picks *picks)
         if (context.resource == MU_CONFIG_NONE) {
             return;
         }
+    }
+    text = mu_params_meta(resolver->context, "container-attribute-target", NULL);
+    if (text) {
+        picks_add_pair(picks, "container_attribute_target", text);
     }
     picks_add_pair(picks, "globally_unique",
                    mu_params_is_unique(&context) ? "true" : "false");
@@ -629,7 +656,12 @@ mu_params_is_promotable(const struct mu_config *config, uint32_t index, int64_t 
     bool is_true = false;
 
     if (resource->kind == MU_RESOURCE_BUNDLE) {
-        return resource->bundle->promoted_max > 0;
+        context.resource = mu_config_bundle_clone(config, context.resource);
+        if (context.resource == MU_CONFIG_NONE ||
+            mu_config_bundle_number(config, index) != MU_CONFIG_NONE) {
+            return false;
+        }
+        resource = &config->resources[context.resource];
     }
     text = resource->kind == MU_RESOURCE_CLONE
                ? mu_params_meta(&context, "promotable", NULL)
@@ -685,7 +717,8 @@ mu_params_node_attribute(const struct mu_params_context *context,
             return node->id;
         }
         if (strcmp(name, "#kind") == 0) {
-            return node->is_remote ? "remote" : "cluster";
+            return mu_config_node_kind(mu_config_find_node(context->config, node->name),
+                                       node->is_remote);
         }
         if (strcmp(name, "#is_dc") == 0) {
             return context->is_coordinator ? "true" : "false";

@@ -120,6 +120,16 @@ enum mu_expected { /* As in node_state/expected. */
                    MU_EXPECTED_MEMBER,
 };
 
+/* What a live cluster knows of a remote, guest or bundle node. */
+enum mu_remote_state {
+    MU_REMOTE_STATE_UNSET,   /* A file: it follows from the history of the connection. */
+    MU_REMOTE_STATE_ONLINE,  /* Operations can be run there. */
+    MU_REMOTE_STATE_HELD,    /* Not reachable at the moment: what runs there stays, nothing is
+                                asked of it, it is not fenced, its connection is started anew. */
+    MU_REMOTE_STATE_UNCLEAN, /* To be fenced. */
+    MU_REMOTE_STATE_DOWN,    /* Not connected, and nothing runs there. */
+};
+
 struct mu_status_node {
     const char *name;
     const char *id;           /* CIB id. */
@@ -143,6 +153,12 @@ struct mu_status_node {
                                it is not to be fenced yet. */
     bool is_in_maintenance; /* node_in_maintenance, remote nodes only. */
     bool is_fenced;         /* Remote nodes: node_fenced. */
+    enum mu_remote_state remote_state; /* Unless UNSET, it takes the place of 'is_member',
+                                          'is_process_up', 'join', 'expected' and 'is_held'. */
+    bool is_armed;     /* A remote node that resets itself when its lease ends. */
+    const char *avoid; /* The member that has just lost or failed to reach this remote node, or
+                          null: another one is tried first. */
+    bool is_reconnect_delayed; /* Its connection has just failed: it is not started yet. */
     const struct mu_pair *attributes; /* Transient ones, sorted by name;
                                   fail counts are among them under the names
                                   fail-count-RSC#OP_MS, last-failure-... */
@@ -210,6 +226,8 @@ struct mu_status {
      * unlike a node that has not been seen yet, they are never fenced. */
     const char **absent_nodes;
     uint32_t absent_nodes_count;
+    bool is_remote_fencing_paused; /* UNCLEAN remote nodes (not guests) are treated as HELD. */
+    bool is_without_remote; /* A member is too old for remote nodes: see 'is_only_kept'. */
 };
 
 #endif /* MU_MODEL_STATUS_H */

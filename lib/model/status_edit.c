@@ -35,6 +35,9 @@ mu_status_put_attribute(struct mu_arena *arena,
 void
 mu_status_end_node(struct mu_status_node *node)
 {
+    if (node->remote_state != MU_REMOTE_STATE_UNSET) {
+        node->remote_state = MU_REMOTE_STATE_DOWN;
+    }
     node->is_seen = true;
     node->is_member = false;
     node->is_process_up = false;

@@ -217,6 +217,16 @@ mu_arming_is_bound(const struct mu_core *core)
     return core->arming.report && core->arming.report->is_bound;
 }
 
+bool
+mu_arming_may_be_fenced(const struct mu_core *core)
+{
+    const struct mu_guard_report *report = core->arming.report;
+
+    return mu_arming_is_gated(core) &&
+           (!report || report->state == MU_GUARD_NO_LEASE ||
+            (report->has_lapsed && report->lease_id != core->arming.lease_id));
+}
+
 /* Only a connected guard binds, and only after an order that says NONE. The first such order
  * follows the first report, which shows whether the guard wants to bind. */
 bool
@@ -318,8 +328,8 @@ mu_arming_prepare(struct mu_core *core)
 static bool
 is_agent_running(const struct mu_core *core)
 {
-    for (size_t i = 0; i < core->execution.execs.count; i++) {
-        const struct mu_core_exec *exec = &core->execution.execs.items[i];
+    for (size_t i = 0; i < core->execution.local.execs.count; i++) {
+        const struct mu_core_exec *exec = &core->execution.local.execs.items[i];
 
         if (exec->exec_id != 0 && exec->op_id == 0 &&
             (exec->kind == MU_CORE_EXEC_FLIGHT || exec->kind == MU_CORE_EXEC_END)) {

@@ -79,6 +79,8 @@ bool mu_arming_is_open(const struct mu_core *core);
 bool mu_arming_admit(struct mu_core *core);
 /* Tells whether the guard has reported that this node is bound. */
 bool mu_arming_is_bound(const struct mu_core *core);
+/* Tells whether another node might have fenced this one by its lease. */
+bool mu_arming_may_be_fenced(const struct mu_core *core);
 /* Returns why a covered node is not to be armed at present, or null. */
 const char *mu_arming_find_exemption(const struct mu_core *core);
 

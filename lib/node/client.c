@@ -75,8 +75,8 @@ request_encode(struct mu_core *core, const struct mu_request *event)
 static bool
 is_kept_by_agent(const struct mu_core *core)
 {
-    for (size_t i = 0; i < core->execution.execs.count && !core->execution.is_fenced; i++) {
-        if (core->execution.execs.items[i].exec_id != 0) {
+    for (size_t i = 0; i < core->execution.local.execs.count && !core->execution.is_fenced; i++) {
+        if (core->execution.local.execs.items[i].exec_id != 0) {
             return true;
         }
     }

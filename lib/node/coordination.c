@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
+#include "replica/remotes.h"
 #include "replica/runner.h"
 #include "sched/sched.h"
 
@@ -66,9 +67,8 @@ cluster_deadline_ms(const struct mu_core *core)
     int64_t fence_ms = mu_fence_deadline(state);
 
     due_ms = fence_ms < due_ms ? fence_ms : due_ms;
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-
+    for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL); node;
+         node = mu_remotes_next_voter(state, node)) {
         if (node->state == MU_NODE_STATE_LOST_GRACE &&
             node->grace_until_ms < due_ms) {
             due_ms = node->grace_until_ms;
@@ -92,6 +92,17 @@ has_other_zone(const struct mu_core *core)
     return !mu_zone_is_equal(&core->zone, &core->state.zone);
 }
 
+static bool
+is_any_lease_open(const struct mu_state *state)
+{
+    for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
+        if (mu_remotes_is_lease_open(&state->nodes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 tick_consider(struct mu_core *core)
 {
@@ -111,6 +122,7 @@ tick_consider(struct mu_core *core)
                                  .digest_low = core->coordination.check_digest.low,
                                  .has_zone = has_other_zone(core),
                                  .zone = core->zone};
+    tick.position = is_any_lease_open(&core->state) ? core->state.position : 0;
     core->coordination.tick_sent = core->now;
     (void)mu_outbox_send(
         core, MU_MSG_TICK, MU_LANE_VIEW,
@@ -146,14 +158,15 @@ is_torn(const struct mu_core *core)
                         core->membership.ring_begun.ms - core->membership.ring_contested.ms < TORN_MS;
     uint32_t lost = 0;
 
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-
-        lost += mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNCLEAN &&
+    for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL); node;
+         node = mu_remotes_next_voter(state, node)) {
+        lost += node->state == MU_NODE_STATE_UNCLEAN &&
                 state->wall_ms >= node->since_ms && state->wall_ms - node->since_ms < TORN_MS;
     }
     for (uint32_t i = 0; lost > 0 && i < state->fences_count; i++) {
-        lost -= state->fences[i].state == MU_FENCE_RUNNING;
+        const struct mu_state_node *target = mu_state_find_node(state, state->fences[i].target_id);
+
+        lost -= state->fences[i].state == MU_FENCE_RUNNING && !(target && target->is_remote);
     }
     return lost > (is_contested ? 0 : 1);
 }
@@ -231,13 +244,31 @@ is_cluster_shutdown_partial(const struct mu_core *core)
     return false;
 }
 
+/* An action can be held until all remote nodes are probed, and each result would cost a plan.
+ * The runner itself releases the action in the end. */
+static bool
+is_probing_remotes(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    if (state->remotes_count == 0 || core->now.ms - core->coordination.decide_sent.ms >= TICK_MS) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].sequence != 0 && state->pending_ops[i].task == MU_TASK_MONITOR) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 is_plan_due(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     bool is_outdated =
         state->is_plan_dropped || state->plan_version != state->version ||
-        mu_runner_is_held(state);
+        (mu_runner_is_held(state) && !is_probing_remotes(core));
     bool is_finished =
         mu_runner_is_finished(state) && state->actions_count > 0;
 
@@ -373,6 +404,7 @@ plan_digest(struct mu_core *core, const struct mu_body_decide *decide)
             *action = decide->actions[i];
             action->after_count = 0;
             action->meta_count = 0;
+            action->lock_ms = 0; /* On a remote node it can be the time of the plan. */
         }
     }
     bytes = mu_body_encode(&core->coordination.plan_arena, mu_body_decide, &bare);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
+#include "replica/remotes.h"
 #include "replica/runner.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
@@ -43,6 +44,8 @@ mu_core_new(void)
     mu_arena_init(&core->storage.kept_arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->storage.backlog.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->jobs.arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->remote_work.arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->remote_loads.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->draft.arena, ARENA_SIZE_MAX);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
     core->phase = MU_CORE_BOOTING;
@@ -79,6 +82,8 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->storage.kept_arena);
     mu_arena_done(&core->storage.backlog.arena);
     mu_arena_done(&core->jobs.arena);
+    mu_arena_done(&core->remote_work.arena);
+    mu_arena_done(&core->remote_loads.arena);
     mu_arena_done(&core->draft.arena);
     mu_arming_done(core);
     mu_loads_done(core);
@@ -123,6 +128,24 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
 }
 
 static void
+nodelist_change(struct mu_core *core, const struct mu_event_nodelist *event)
+{
+    nodelist_set(core, event->nodes, event->nodes_count);
+    core->allows_minority = event->allows_minority;
+}
+
+static void
+shutdown_start(struct mu_core *core, bool is_cluster_shutdown)
+{
+    if (is_cluster_shutdown) {
+        core->cluster_shutdown = core->now;
+    }
+    if (!core->is_shutting) {
+        mu_client_shutdown(core);
+    }
+}
+
+static void
 event_dispatch(struct mu_core *core, const struct mu_event *event)
 {
     switch (event->type) {
@@ -159,11 +182,10 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_TIMER:
         break; /* What is due is found below. */
     case MU_EVENT_CHECK:
-        mu_execution_check(core, event->check_resource);
+        mu_recurring_check(core, mu_agents_find(core, core->node_id), event->check_resource);
         break;
     case MU_EVENT_NODELIST:
-        nodelist_set(core, event->nodelist.nodes, event->nodelist.nodes_count);
-        core->allows_minority = event->nodelist.allows_minority;
+        nodelist_change(core, &event->nodelist);
         break;
     case MU_EVENT_JOB:
         mu_jobs_request(core, &event->job);
@@ -180,16 +202,17 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_GUARD_REPORT:
         mu_arming_report(core, event->guard_report);
         break;
+    case MU_EVENT_REMOTE_QUERY:
+        mu_remote_work_query(core, &event->remote_query);
+        break;
     case MU_EVENT_LOAD:
         mu_loads_measured(core, event->load);
         break;
+    case MU_EVENT_LINK:
+        mu_link_receive(core, &event->link);
+        break;
     case MU_EVENT_SHUTDOWN:
-        if (event->is_cluster_shutdown) {
-            core->cluster_shutdown = core->now;
-        }
-        if (!core->is_shutting) {
-            mu_client_shutdown(core);
-        }
+        shutdown_start(core, event->is_cluster_shutdown);
         break;
     }
 }
@@ -208,8 +231,10 @@ consider(struct mu_core *core)
     mu_conflict_consider(core);
     mu_coordination_consider(core);
     mu_arming_prepare(core);
-    mu_execution_consider(core);
+    mu_execution_consider(core, mu_agents_find(core, core->node_id));
+    mu_links_consider(core);
     mu_jobs_consider(core);
+    mu_remote_work_consider(core);
     mu_revocation_consider(core);
     mu_arming_consider(core);
     mu_lease_report_consider(core);
@@ -268,8 +293,10 @@ mu_core_deadline(const struct mu_core *core)
     deadline = mu_instant_min(deadline, mu_view_deadline(core));
     deadline = mu_instant_min(deadline, mu_outbox_deadline(core));
     deadline = mu_instant_min(deadline, mu_storage_deadline(core));
-    deadline = mu_instant_min(deadline, mu_execution_deadline(core));
+    deadline = mu_instant_min(deadline, mu_execution_deadline(core, &core->execution.local));
+    deadline = mu_instant_min(deadline, mu_links_deadline(core));
     deadline = mu_instant_min(deadline, mu_jobs_deadline(core));
+    deadline = mu_instant_min(deadline, mu_remote_work_deadline(core));
     deadline = mu_instant_min(deadline, mu_arming_deadline(core));
     deadline = mu_instant_min(deadline, mu_revocation_deadline(core));
     deadline = mu_instant_min(deadline, mu_lease_report_deadline(core));
@@ -366,12 +393,30 @@ mu_core_find_outdated(const struct mu_core *core)
     return 0;
 }
 
+static bool
+has_work(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (!mu_remotes_is_retried(state, state->pending_ops[i].op.resource)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; state->config && i < state->actions_count; i++) {
+        if (state->remotes_count == 0 ||
+            (state->actions[i].run != MU_RUN_DONE &&
+             !mu_remotes_is_retried(state, state->actions[i].op.resource))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 mu_core_is_idle(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (core->phase != MU_CORE_ACTIVE || state->pending_ops_count > 0) {
+    if (core->phase != MU_CORE_ACTIVE || has_work(state)) {
         return false;
     }
     /* A proposal that these members cannot commit waits for an administrator. */
@@ -388,9 +433,7 @@ mu_core_is_idle(const struct mu_core *core)
             return false;
         }
     }
-    return !state->config ||
-           (!state->is_plan_dropped && state->plan_version == state->version &&
-            state->actions_count == 0);
+    return !state->config || (!state->is_plan_dropped && state->plan_version == state->version);
 }
 
 bool
@@ -461,6 +504,7 @@ node_query_settle(struct mu_core *core, const struct mu_outcome *outcome)
     effect->node_query.request = outcome->request;
     effect->node_query.is_for_us = !is_answer || outcome->index == core->node_id;
     effect->node_query.facts = outcome->text;
+    effect->node_query.is_from_remote = node->is_remote;
 }
 
 static void
@@ -476,7 +520,7 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
         mu_execution_fence(core, outcome->op_id);
         break;
     case MU_OUTCOME_CANCEL:
-        mu_execution_cancel(core, outcome->op_id);
+        mu_execution_cancel(core, outcome->node_id, outcome->op_id);
         break;
     case MU_OUTCOME_ANSWER:
         if (outcome->incarnation == core->incarnation) {
@@ -499,6 +543,9 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
     case MU_OUTCOME_JOBS_APPLIED:
         mu_core_add(core, MU_EFFECT_JOBS_APPLIED)->jobs_applied =
             (struct mu_effect_jobs_applied){.batch = outcome->index, .finished = outcome->finished};
+        break;
+    case MU_OUTCOME_LINK:
+        mu_links_reconcile(core, outcome->node_id);
         break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);

@@ -88,11 +88,14 @@ bool mu_core_is_idle(const struct mu_core *core);
 /* True when it is idle, and not only because it may do nothing without quorum:
  * what somebody who waits for the cluster wants to hear. */
 bool mu_core_is_at_rest(const struct mu_core *core);
+/* True when this member knows that 'run' has ended, although the job table still has it. */
+bool mu_core_has_run_ended(const struct mu_core *core, const struct mu_job_run *run);
 /* The load reports that are fresh at 'now', in the order of the state's nodes. The array is
  * on 'arena'; what its items point to is borrowed. */
 struct mu_loads mu_core_loads(const struct mu_core *core, struct mu_arena *arena,
                               struct mu_instant now);
 struct mu_load_policy mu_core_get_load_policy(const struct mu_core *core);
+struct mu_load_context mu_core_get_load_context(const struct mu_core *core);
 /* Builds the scheduler's input from the current state on 'arena', as the
  * coordinator would do at 'wall_ms'. Null while there is no configuration. */
 const struct mu_snapshot *mu_core_make_snapshot(const struct mu_core *core,

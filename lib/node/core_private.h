@@ -17,10 +17,13 @@
 #include "node/jobs.h"
 #include "node/lease.h"
 #include "node/lease_report.h"
+#include "node/links.h"
 #include "node/load_attributes.h"
 #include "node/loads.h"
 #include "node/membership.h"
 #include "node/outbox.h"
+#include "node/remote_loads.h"
+#include "node/remote_work.h"
 #include "node/revocation.h"
 #include "node/storage.h"
 #include "replica/apply.h"
@@ -66,6 +69,7 @@ struct mu_core {
     struct mu_core_outbox outbox;
     struct mu_core_lease lease;
     struct mu_core_execution execution;
+    struct mu_core_links links;
     struct mu_core_coordination coordination;
     struct mu_core_jobs jobs;
     struct mu_core_rename rename;
@@ -75,6 +79,8 @@ struct mu_core {
     struct mu_core_lease_report lease_report;
     struct mu_core_loads loads;
     struct mu_core_load_attributes load_attributes;
+    struct mu_core_remote_loads remote_loads;
+    struct mu_core_remote_work remote_work;
 };
 
 /* core.c: effects and the story. */

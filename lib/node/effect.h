@@ -17,6 +17,7 @@
 #include "job/job.h"
 #include "model/config.h"
 #include "model/exec_request.h"
+#include "node/link_io.h"
 #include "replica/trace.h"
 #include "sched/plan.h"
 
@@ -44,6 +45,10 @@ enum mu_effect_type {
     MU_EFFECT_UNBLOCK_QUORUM, /* Make Corosync quorate with the nodes in the ring. */
     MU_EFFECT_GUARD_ORDER, /* Send it to the connected guard. It replaces an older order
                               that could not be sent yet. */
+    MU_EFFECT_LINK_OPEN,  /* Connect to a remote node; OPENED or CLOSED follows. */
+    MU_EFFECT_LINK_SEND,  /* Unknown ids are ignored. */
+    MU_EFFECT_LINK_CLOSE, /* After what can be sent without waiting. No event follows. */
+    MU_EFFECT_LINK_ASK,   /* A client on a remote node has sent a request. */
 };
 
 /* The exit code that asks for a new daemon at once. */
@@ -101,6 +106,7 @@ struct mu_effect_node_query {
     const char *node;  /* Name. */
     uint64_t request;  /* Of the node that asks. */
     bool is_for_us;    /* We have asked; others may want to know, too. */
+    bool is_from_remote; /* The reply of a remote node: only clients may get it. */
     const char *facts; /* JSON as the other daemon made it: hostile. In a SURVEY
                           what it is about: empty, or "fencing". */
 };
@@ -138,6 +144,8 @@ struct mu_effect {
         struct mu_effect_job job;
         struct mu_effect_jobs_applied jobs_applied;
         const struct mu_guard_order *guard_order;
+        struct mu_effect_link link;
+        struct mu_effect_link_ask link_ask;
         int exit_code;
     };
 };

@@ -23,6 +23,7 @@
 #include "model/op.h"
 #include "model/zone.h"
 #include "node/site.h"
+#include "node/link_io.h"
 #include "replica/request.h"
 
 enum mu_event_type {
@@ -46,6 +47,8 @@ enum mu_event_type {
     MU_EVENT_GUARD_LINK,  /* The connection to the guard was made, is lost or has failed. */
     MU_EVENT_GUARD_REPORT, /* From the connected guard. */
     MU_EVENT_LOAD,        /* A measurement of this node that all members shall have. */
+    MU_EVENT_REMOTE_QUERY, /* A node query is also for the remote nodes of this member. */
+    MU_EVENT_LINK,        /* Something has happened on the link to a remote node. */
 };
 
 struct mu_node_id_name {
@@ -155,6 +158,14 @@ struct mu_event_job_end {
     const char *text; /* Why it could not be begun, or null. */
 };
 
+struct mu_event_remote_query {
+    uint32_t node_id;  /* The only node that it is for; 0: all. */
+    uint32_t asker_id; /* The member that gets the replies, */
+    uint64_t request;  /* and its number for the query. */
+    const char *text;  /* As on the wire. */
+    bool is_about_resources; /* The node needs to know the agents of its resources. */
+};
+
 /* Until the first of these, no guard is connected and the node is not bound. So it must
  * follow BOOT at once if the record is bound. */
 struct mu_event_guard_link {
@@ -188,6 +199,8 @@ struct mu_event {
         struct mu_event_guard_link guard_link;
         const struct mu_guard_report *guard_report;
         const struct mu_load *load;
+        struct mu_event_remote_query remote_query;
+        struct mu_event_link link;
     };
 };
 

@@ -2,8 +2,8 @@
 #ifndef MU_NODE_EXECUTION_H
 #define MU_NODE_EXECUTION_H
 
-/* Execution: runs the operations that the replica releases for this node, and repeats
- * the recurring ones.
+/* Execution: runs the operations that the replica releases for this node and for the remote
+ * nodes whose executor it is; see agents.h.
  *
  * Nothing is launched without a valid lease. */
 
@@ -11,32 +11,8 @@
 #include <stdint.h>
 
 #include "base/vec.h"
-#include "node/core.h"
-#include "replica/state.h"
-
-enum {
-    MU_CORE_DIGEST_SIZE = 33,
-};
-
-enum mu_core_exec_kind {
-    MU_CORE_EXEC_FLIGHT,
-    MU_CORE_EXEC_FENCE,
-    MU_CORE_EXEC_RECURRING,
-    MU_CORE_EXEC_END, /* A stop that nobody has planned: we were fenced. */
-};
-
-/* An agent of ours that is running. */
-struct mu_core_exec {
-    uint64_t exec_id; /* 0: free. */
-    enum mu_core_exec_kind kind;
-    uint64_t op_id;   /* 0: its result is of no interest any more. */
-    uint32_t attempt;
-    struct mu_op_buffer op;
-    int64_t again_ms; /* A recurring one: so long until the next run. */
-    struct mu_instant began;
-    bool is_probe_for_stop; /* A probe runs in place of this stop, which may follow. */
-    char params_digest[MU_CORE_DIGEST_SIZE];
-};
+#include "node/agents.h"
+#include "replica/body.h"
 
 /* The stops of a node that was fenced and still runs, in rounds. */
 struct mu_core_fenced {
@@ -44,17 +20,6 @@ struct mu_core_fenced {
     size_t round_count;          /* Resources in this round. */
     size_t running_count;        /* Those whose stop has not finished. */
     bool is_to_rejoin;           /* A new daemon follows, also if all stops succeed. */
-};
-
-/* A recurring operation that this node repeats. */
-struct mu_core_recurring {
-    struct mu_op_buffer op; /* An empty resource marks a free entry. */
-    struct mu_instant due;
-    uint64_t exec_id;           /* Running now, or 0. */
-    struct mu_instant reported; /* When a change was last sent. */
-    bool is_wanted;             /* Seen in the state in this pass. */
-    struct mu_instant rests_until; /* A plan is about to end it; or 0. */
-    bool is_to_choose; /* It has not run since a demotion; see no_primary.c. */
 };
 
 /* A live move from here that began under a state that is gone. */
@@ -76,20 +41,15 @@ struct mu_core_param_cache {
 /* Operations of this node. */
 struct mu_core_execution {
     struct mu_arena arena;
-    MU_VEC(struct mu_core_exec) execs;
-    MU_VEC(struct mu_core_recurring) recurring;
+    struct mu_agents local;
     uint64_t next_exec_id;
-    MU_VEC(uint64_t) deferred; /* Flights and fencings that are to begin later. */
-    MU_VEC(uint64_t) unheard; /* Live moves of whose release their target has not
-                                 said yet that it knows. */
-    MU_VEC(uint64_t) arrivals; /* Live migrations to this node that wait for the guard. */
     MU_VEC(struct mu_core_move) moved;
     struct mu_arena memory_arena;
     size_t memory_live; /* Used after what is gone was last forgotten. */
     MU_VEC(struct mu_core_param_cache) memories;
     bool is_fenced;            /* We were, and still run: our work is ended. */
     struct mu_core_fenced fenced;
-    bool is_recurring_stale;   /* The state's history may have changed. */
+    uint64_t serial; /* Grows whenever the state's history may have changed. */
 };
 
 /* execution.c: agents of this node. What the lease does not allow yet, or a monitor
@@ -99,27 +59,35 @@ void mu_execution_boot(struct mu_core *core, const struct mu_event_boot *event);
 /* The history may have changed, and with it the recurring operations. */
 void mu_execution_invalidate(struct mu_core *core);
 void mu_execution_fence(struct mu_core *core, uint64_t op_id);
-void mu_execution_cancel(struct mu_core *core, uint64_t op_id);
+void mu_execution_cancel(struct mu_core *core, uint32_t node_id, uint64_t op_id);
 void mu_execution_result(struct mu_core *core,
                          const struct mu_exec_result *event);
-/* Brings the monitors of a resource forward: something about it has changed. */
-void mu_execution_check(struct mu_core *core, const char *resource);
+/* Takes a result of a remote node. Returns false if it was not asked for. */
+MU_NODISCARD bool mu_execution_done(struct mu_core *core, struct mu_agents *agents,
+                                    uint64_t exec_id, struct mu_link_done *done);
+/* Launches a live migration that its target has acknowledged. */
+void mu_execution_start(struct mu_core *core, struct mu_agents *agents,
+                        const struct mu_pending_op *pending);
+/* Tells whether a former executor might have started 'pending'. */
+bool mu_execution_is_inherited(const struct mu_agents *agents, const struct mu_pending_op *pending);
+/* Each sends a result until it is applied. A refused operation is planned anew. */
+void mu_execution_report(struct mu_core *core, struct mu_body_result *result);
+void mu_execution_refuse(struct mu_core *core, uint64_t op_id);
+void mu_execution_fail(struct mu_core *core, const struct mu_pending_op *pending,
+                       const char *reason);
+/* Returns the digests of the parameters that 'done' has run with. */
+struct mu_state_parts mu_execution_make_parts(struct mu_core *core,
+                                              const struct mu_link_done *done);
 /* Disowns what is running: the state that asked for it is gone. */
 void mu_execution_disown(struct mu_core *core);
-/* Says of the live moves to this node that it knows of them. */
-void mu_execution_say_moves(struct mu_core *core);
-/* 'node_id' has said so of one. */
-void mu_execution_hear_move(struct mu_core *core, uint32_t node_id, uint64_t op_id);
-/* Gives up moves that have not begun to nodes that are gone. */
-void mu_execution_check_moves(struct mu_core *core);
 /* Keeps in mind that a live move of 'resource' began here of which no later state
  * knows. */
 void mu_execution_note_move(struct mu_core *core, const char *resource);
-/* Starts recurring operations that are due. Called after every event. */
-void mu_execution_consider(struct mu_core *core);
+/* Starts what is due. For this node it is called after every event. */
+void mu_execution_consider(struct mu_core *core, struct mu_agents *agents);
 /* Runs an agent outside any plan; the result goes to mu_fenced_result(). */
 void mu_execution_run_unplanned(struct mu_core *core, const char *resource, const char *op_name);
-struct mu_instant mu_execution_deadline(const struct mu_core *core);
+struct mu_instant mu_execution_deadline(const struct mu_core *core, const struct mu_agents *agents);
 /* Whether what this node is told to begin may begin now. When it may not because
  * older messages can wait, asks for the word that ends them. */
 bool mu_execution_may_begin(struct mu_core *core);
@@ -134,10 +102,17 @@ void mu_fenced_consider(struct mu_core *core);
 void mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
                       const struct mu_exec_result *event);
 
-/* no_primary.c: an instance here is being told something; and whether a monitor is to run
- * before its time because of that. */
-void mu_no_primary_hear(struct mu_core *core, const struct mu_pending_op *notify);
-bool mu_no_primary_is_due(const struct mu_core *core,
-                          const struct mu_core_recurring *recurring);
+/* param_cache.c. The key is a recurring operation, or this one for a resource's parameters. */
+static inline struct mu_op
+mu_param_cache_key(const char *resource)
+{
+    return (struct mu_op){.resource = resource, .name = ""};
+}
+
+void mu_param_cache_put(struct mu_core *core, struct mu_op key, const struct mu_pair *pairs,
+                        uint32_t count);
+/* Returns a copy that lasts for the step. False, with nothing set, if there is none. */
+bool mu_param_cache_get(struct mu_core *core, struct mu_op key, const struct mu_pair **ret_pairs,
+                        uint32_t *ret_count);
 
 #endif /* MU_NODE_EXECUTION_H */

@@ -13,23 +13,27 @@ enum {
     /* While a node cannot be fenced: the change might be the fix. */
     FAULT_CALM_MS = 1000,
 };
-static const size_t arena_size_max = 16 << 20;
+static const size_t arena_size_max = (size_t)1 << 30;
 
 /* Adds which devices would fence a node, and which nodes would run them. A new
  * daemon has no earlier answers, so its incarnation counts too. */
 static void
 ways_add(struct mu_text_buffer *text, const struct mu_state *state,
-         const struct mu_state_node *node, struct mu_arena *arena)
+         const struct mu_state_node *node)
 {
     const struct mu_fence_way *ways;
-    uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
+    struct mu_arena arena;
+    uint32_t count;
 
+    mu_arena_init(&arena, arena_size_max);
+    count = mu_fence_ways(state, node->id, &arena, &ways);
     mu_text_buffer_add(text, "%s %" PRIu64 ":", node->name, node->incarnation);
     for (uint32_t i = 0; i < count; i++) {
         mu_text_buffer_add(text, "%" PRIu32 " %" PRIu32 " %" PRIu32 " %s,",
                            ways[i].device, ways[i].level, ways[i].executor_id,
                            ways[i].port);
     }
+    mu_arena_done(&arena);
 }
 
 static void
@@ -58,7 +62,7 @@ devices_digest(const struct mu_state *state)
     mu_arena_init(&arena, arena_size_max);
     mu_text_buffer_init(&text, &arena);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        ways_add(&text, state, &state->nodes[i], &arena);
+        ways_add(&text, state, &state->nodes[i]);
     }
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
         if (state->config->resources[i].agent_class == MU_AGENT_FENCE) {

@@ -123,8 +123,8 @@ stop_all(struct mu_core *core)
     const struct mu_config *config = core->state.config;
 
     mu_jobs_stop_all(core);
-    for (size_t i = 0; i < core->execution.execs.count; i++) {
-        struct mu_core_exec *exec = &core->execution.execs.items[i];
+    for (size_t i = 0; i < core->execution.local.execs.count; i++) {
+        struct mu_core_exec *exec = &core->execution.local.execs.items[i];
 
         if (exec->exec_id != 0) {
             mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec->exec_id;

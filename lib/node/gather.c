@@ -219,15 +219,24 @@ hello_is_newer(const struct mu_body_hello *a, const struct mu_body_hello *b)
     return a->position > b->position;
 }
 
+/* Both of two voters can have quorum. The one that is fenced by its lease lives on if it runs
+ * nothing, and counts epochs as the other one does; but it promises none of them. */
+static bool
+is_pair(const struct mu_core *core, uint32_t level)
+{
+    return core->nodelist_count == 2 && level >= MU_FEATURE_PAIR_PROMISE;
+}
+
 /* Whether a disk knows of a configuration that may have been acknowledged and
  * that the state 'hot' lacks. The number of one in force tells: no two of them
  * have the same. That of a proposal does not: in a newer epoch another one may
  * have got it. */
 static bool
-disk_is_newer(const struct mu_body_hello *disk, const struct mu_body_hello *hot,
-              uint32_t level)
+disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
+              const struct mu_body_hello *hot, uint32_t level)
 {
-    uint64_t known = mu_state_epoch_known(hot->state_epoch);
+    bool is_unpromised = is_pair(core, level) && hot->promised_epoch < hot->state_epoch;
+    uint64_t known = mu_state_epoch_known(is_unpromised ? hot->promised_epoch : hot->state_epoch);
     uint64_t index = hot->state_index & ~MU_HELLO_PROPOSED;
     bool is_proposed = hot->state_index != index;
 
@@ -368,7 +377,7 @@ source_choose(const struct mu_core *core)
             disk = at;
         }
     }
-    if (hot && disk && disk_is_newer(&disk->body, &hot->body, level)) {
+    if (hot && disk && disk_is_newer(core, &disk->body, &hot->body, level)) {
         hot = NULL;
     }
     /* Who had no quorum may go on with a majority: what others know in addition is
@@ -609,18 +618,21 @@ mu_gather_is_overtaken(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_body_hello own = {.state_epoch = state->epoch,
+                                      .promised_epoch = core->storage.promised_epoch,
                                       .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
                                       .state_index = state_index(state)};
+    uint32_t level = mu_state_level(state);
+    bool is_leading = state->is_quorate && !are_few(core, state->members_count);
 
     if (core->phase != MU_CORE_ACTIVE || !core->membership.is_quorate ||
-        (state->is_quorate && !are_few(core, state->members_count))) {
+        (is_leading && (!is_pair(core, hellos_level(core)) || mu_apply_may_complete(state)))) {
         return false;
     }
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
         const struct mu_body_hello *body = &core->membership.hellos[i].body;
 
-        if ((body->is_hot && body->state_epoch > state->epoch) ||
-            (!body->is_damaged && disk_is_newer(body, &own, mu_state_level(state)))) {
+        if ((!is_leading && body->is_hot && body->state_epoch > state->epoch) ||
+            (!body->is_damaged && disk_is_newer(core, body, &own, level))) {
             return true;
         }
     }

@@ -2,31 +2,14 @@
 #ifndef MU_NODE_JOBS_H
 #define MU_NODE_JOBS_H
 
-/* Jobs: passes on requests about jobs, and starts and stops the runs of this node.
- *
- * The end of a run is reported until the job table has it. */
+/* Jobs: passes on requests about jobs, drives the runs of this node (runs.h), and places tasks
+ * while this node coordinates. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/vec.h"
 #include "node/core.h"
-#include "node/wave.h"
-
-/* A run of a job that has ended here; kept until the table knows. */
-struct mu_core_job_end {
-    uint64_t number;
-    enum mu_job_how how;
-    int32_t rc;
-    char text[MU_REASON_SIZE_MAX];
-    struct mu_instant sent; /* Not sent: 0. */
-};
-
-/* An active run of this node that may run only beside a resource. */
-struct mu_core_job_binding {
-    uint64_t number;
-    char resource[MU_NAME_SIZE_MAX]; /* A primitive, group or clone. */
-};
+#include "node/runs.h"
 
 /* Since when a node is to be empty. */
 struct mu_core_drain {
@@ -34,30 +17,12 @@ struct mu_core_drain {
     struct mu_instant since;
 };
 
-/* What the table of jobs, and what is to follow from it, depends on. */
-struct mu_core_job_stamp {
-    uint64_t decided;
-    uint64_t epoch;
-    uint64_t view;
-    uint64_t version;
-    bool is_complete;
-};
-
 /* Job runs of this node, and their placement while it coordinates. */
 struct mu_core_jobs {
     struct mu_arena arena;
-    struct mu_core_job_stamp seen;
-    uint64_t begun;        /* Our runs up to this number were begun; 0 when the
-                                  state is new. */
-    MU_VEC(uint64_t) stops; /* Runs that were told to end. */
-    MU_VEC(struct mu_core_job_end) ends;
-    struct mu_wave wave;
-    MU_VEC(struct mu_core_job_binding) bindings; /* Kept when the state is replaced. */
-    uint32_t prefetched;              /* Our runs that wait for a CPU; see job/prefetch.h. */
-    bool is_prefetch_over;            /* That time has come, and some have not started yet. */
-    uint64_t first_fresh;             /* No earlier daemon has started runs from this number on. */
-    struct mu_instant prefetch_until; /* When they start anyway. */
-    struct mu_core_job_stamp pick_seen;
+    struct mu_runs_stamp seen;
+    struct mu_runs runs;
+    struct mu_runs_stamp pick_seen;
     uint64_t pick_ends;        /* Changes when a run finishes; as of the last pick. */
     int64_t pick_wall_ms;      /* The time of the state at the last pick. */
     uint64_t pick_sequence;    /* Of a JOBS of ours that is under way, or 0. */
@@ -81,7 +46,7 @@ void mu_jobs_disown(struct mu_core *core);
 void mu_jobs_leave(struct mu_core *core);
 /* What runs here has to end: this node was fenced. */
 void mu_jobs_stop_all(struct mu_core *core);
-/* Stops the runs that are bound to the instance 'resource', or to its group or clone. */
-void mu_jobs_stop_bound(struct mu_core *core, const char *resource);
+/* Stops the runs on a node that are bound to the instance 'resource', or to its group or clone. */
+void mu_jobs_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource);
 
 #endif /* MU_NODE_JOBS_H */

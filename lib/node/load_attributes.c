@@ -24,82 +24,98 @@ is_mentioned(struct mu_span xml, const char *name)
     return false;
 }
 
-/* Returns null while this node cannot publish anything. */
-static const struct mu_state_node *
-self_find(const struct mu_core *core)
+static void
+mentions_update(struct mu_core *core)
 {
-    const struct mu_state_node *self =
-        core->phase == MU_CORE_ACTIVE && core->loads.own.load.node_id != 0
-            ? mu_state_find_node(&core->state, core->node_id)
-            : NULL;
+    struct mu_core_load_attributes *all = &core->load_attributes;
 
-    return self && self->state == MU_NODE_STATE_ACTIVE ? self : NULL;
+    if (mu_digest_is_equal(all->config_digest, core->state.config_digest)) {
+        return;
+    }
+    all->config_digest = core->state.config_digest;
+    for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
+        all->is_mentioned[kind] = is_mentioned(core->state.config_xml, mu_load_level_name(kind));
+    }
+}
+
+/* Returns null while nothing can be published of the node. */
+static const struct mu_state_node *
+node_find(const struct mu_core *core, const struct mu_load *load)
+{
+    const struct mu_state_node *node = core->phase == MU_CORE_ACTIVE && load->node_id != 0
+                                           ? mu_state_find_node(&core->state, load->node_id)
+                                           : NULL;
+
+    return node && node->state == MU_NODE_STATE_ACTIVE ? node : NULL;
 }
 
 /* Returns the value that the attribute should have, or null. */
 static const char *
-level_update(struct mu_core *core, enum mu_load_level_kind kind, const char *published)
+level_update(struct mu_core *core, struct mu_load_publisher *publisher, const struct mu_load *load,
+             enum mu_load_level_kind kind, const char *published)
 {
-    struct mu_load_level *level = &core->load_attributes.levels[kind];
-    const struct mu_load *load = &core->loads.own.load;
+    struct mu_load_level *level = &publisher->levels[kind];
     int64_t value;
 
     if (!core->load_attributes.is_mentioned[kind]) {
         *level = (struct mu_load_level){0};
         return NULL;
     }
-    /* A restarted daemon goes on from the value of its predecessor. */
-    if (!level->is_set && core->load_attributes.resend.ms == 0 && published &&
+    /* A restarted daemon, or a new executor, goes on from the value of its predecessor. */
+    if (!level->is_set && publisher->resend.ms == 0 && published &&
         mu_text_parse_int64(published, &value) == 0 && value >= 0 && value <= 100) {
         *level = (struct mu_load_level){.is_set = true, .value = (int32_t)value};
     }
-    core->load_attributes.delay_ms = mu_core_get_load_policy(core).hold_ms / 2;
-    mu_load_level_take(level, mu_load_level_figure(load, kind), core->now,
-                       core->load_attributes.delay_ms);
+    publisher->delay_ms = mu_core_get_load_policy(core).hold_ms / 2;
+    mu_load_level_take(level, mu_load_level_figure(load, kind), core->now, publisher->delay_ms);
     return level->is_set ? mu_text_make(&core->scratch, "%d", (int)level->value) : NULL;
+}
+
+void
+mu_load_attributes_publish(struct mu_core *core, struct mu_load_publisher *publisher,
+                           const struct mu_load *load)
+{
+    const struct mu_state_node *node = node_find(core, load);
+    bool may_send = publisher->resend.ms <= core->now.ms;
+    bool differs = false;
+
+    if (!node) {
+        return;
+    }
+    mentions_update(core);
+    for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
+        struct mu_pair wanted = {.name = mu_load_level_name(kind)};
+        const char *published = mu_state_get_attribute(node, wanted.name);
+
+        wanted.value = level_update(core, publisher, load, kind, published);
+        if (!mu_text_equal_or_null(wanted.value, published)) {
+            differs = true;
+            if (may_send) {
+                mu_outbox_send_attribute(core, node->name, &wanted);
+            }
+        }
+    }
+    if (!differs || may_send) {
+        publisher->resend.ms = differs ? core->now.ms + RESEND_MS : 0;
+    }
 }
 
 void
 mu_load_attributes_consider(struct mu_core *core)
 {
-    struct mu_core_load_attributes *own = &core->load_attributes;
-    const struct mu_state_node *self = self_find(core);
-    bool is_new_config = !mu_digest_is_equal(own->config_digest, core->state.config_digest);
-    bool may_send = own->resend.ms <= core->now.ms;
-    bool differs = false;
+    const struct mu_load *load = &core->loads.own.load;
 
-    if (!self) {
-        return;
-    }
-    own->config_digest = core->state.config_digest;
-    for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
-        struct mu_pair wanted = {.name = mu_load_level_name(kind)};
-        const char *published = mu_state_get_attribute(self, wanted.name);
-
-        if (is_new_config) {
-            own->is_mentioned[kind] = is_mentioned(core->state.config_xml, wanted.name);
-        }
-        wanted.value = level_update(core, kind, published);
-        if (!mu_text_equal_or_null(wanted.value, published)) {
-            differs = true;
-            if (may_send) {
-                mu_outbox_send_attribute(core, self->name, &wanted);
-            }
-        }
-    }
-    if (!differs || may_send) {
-        own->resend.ms = differs ? core->now.ms + RESEND_MS : 0;
-    }
+    mu_load_attributes_publish(core, &core->load_attributes.own, load);
 }
 
 struct mu_instant
 mu_load_attributes_deadline(const struct mu_core *core)
 {
-    const struct mu_core_load_attributes *own = &core->load_attributes;
+    const struct mu_load_publisher *own = &core->load_attributes.own;
     struct mu_instant deadline = own->resend.ms != 0 ? own->resend : MU_INSTANT_NEVER;
 
     for (size_t i = 0; i < MU_LOAD_LEVELS_COUNT; i++) {
         deadline = mu_instant_min(deadline, mu_load_level_deadline(&own->levels[i], own->delay_ms));
     }
-    return self_find(core) ? deadline : MU_INSTANT_NEVER;
+    return node_find(core, &core->loads.own.load) ? deadline : MU_INSTANT_NEVER;
 }

@@ -2,7 +2,8 @@
 #ifndef MU_NODE_LOAD_ATTRIBUTES_H
 #define MU_NODE_LOAD_ATTRIBUTES_H
 
-/* Load attributes: publishes this node's load levels as transient node attributes.
+/* Load attributes: publishes the load levels of this node, and of the remote nodes that it
+ * executes, as transient node attributes.
  *
  * Invariant: an attribute is published only while the configuration mentions its name, so
  * that load causes no new plans in a cluster that has no rule about it. */
@@ -10,13 +11,22 @@
 #include "load/level.h"
 #include "node/core.h"
 
-struct mu_core_load_attributes {
+/* The levels of one node. Starts zeroed. */
+struct mu_load_publisher {
     struct mu_load_level levels[MU_LOAD_LEVELS_COUNT];
-    int64_t delay_ms; /* With which they follow the load. */
-    bool is_mentioned[MU_LOAD_LEVELS_COUNT];
-    struct mu_digest config_digest; /* For which that was found. */
+    int64_t delay_ms;         /* With which they follow the load. */
     struct mu_instant resend; /* Until then, what was sent is on its way; or 0. */
 };
+
+struct mu_core_load_attributes {
+    struct mu_load_publisher own;
+    bool is_mentioned[MU_LOAD_LEVELS_COUNT];
+    struct mu_digest config_digest; /* For which that was found. */
+};
+
+/* Updates the attributes of the node that has measured 'load', if that node is active. */
+void mu_load_attributes_publish(struct mu_core *core, struct mu_load_publisher *publisher,
+                                const struct mu_load *load);
 
 /* Called after every event. */
 void mu_load_attributes_consider(struct mu_core *core);

@@ -3,6 +3,8 @@
 
 #include "load/report.h"
 #include "node/core_private.h"
+#include "replica/load_targets.h"
+#include "replica/safety.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
 /* Far more than a report of a thousand resources needs. */
@@ -72,8 +74,8 @@ mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnation, s
     core->loads.serial++;
 }
 
-static uint64_t
-members_sum(const struct mu_state *state)
+uint64_t
+mu_loads_members_sum(const struct mu_state *state)
 {
     uint64_t sum = 0;
 
@@ -97,7 +99,7 @@ own_send(struct mu_core *core)
     struct mu_load load = mu_load_age(&loads->own.load, core->now.ms - loads->own.arrived.ms);
 
     (void)mu_outbox_send(core, MU_MSG_LOAD, MU_LANE_BULK, mu_load_encode(&load, &core->scratch));
-    loads->sent_members = members_sum(&core->state);
+    loads->sent_members = mu_loads_members_sum(&core->state);
     loads->is_unsent = false;
 }
 
@@ -120,33 +122,63 @@ mu_loads_consider(struct mu_core *core)
     /* A node that has just joined has missed the last report. Otherwise a report waits for the
      * next TICK: every message makes an idle token circle for some time, which costs all nodes
      * more than the measuring does. */
-    if (loads->sent_members != members_sum(&core->state) ||
+    if (loads->sent_members != mu_loads_members_sum(&core->state) ||
         (loads->is_unsent && core->lease.renewed.ms == core->now.ms)) {
         own_send(core);
     }
 }
 
+/* Returns the fresh report of 'node' and when it arrived; or null. */
+static const struct mu_load *
+fresh_find(const struct mu_core *core, const struct mu_state_node *node, struct mu_instant now,
+           struct mu_instant *ret_arrived)
+{
+    if (node->is_remote) {
+        const struct mu_core_remote_load *slot = mu_remote_loads_at(core, node->id, now);
+
+        *ret_arrived = slot ? slot->arrived : now;
+        return slot ? &slot->load : NULL;
+    }
+    for (uint32_t i = 0; node->id != 0 && i < core->loads.slots_count; i++) {
+        const struct mu_core_load *slot = &core->loads.slots[i];
+
+        if (slot->load.node_id == node->id && is_fresh(core, slot, now)) {
+            *ret_arrived = slot->arrived;
+            return &slot->load;
+        }
+    }
+    return NULL;
+}
+
 struct mu_loads
 mu_core_loads(const struct mu_core *core, struct mu_arena *arena, struct mu_instant now)
 {
-    const struct mu_core_loads *loads = &core->loads;
-    struct mu_load *items = mu_arena_new(arena, struct mu_load, loads->slots_count + 1);
+    struct mu_load *items = mu_arena_new(arena, struct mu_load, core->state.nodes_count + 1);
     uint32_t count = 0;
 
     for (uint32_t i = 0; core->phase == MU_CORE_ACTIVE && i < core->state.nodes_count; i++) {
         const struct mu_state_node *node = &core->state.nodes[i];
+        struct mu_instant arrived = now;
+        const struct mu_load *load = fresh_find(core, node, now, &arrived);
 
-        for (uint32_t j = 0; node->id != 0 && j < loads->slots_count; j++) {
-            const struct mu_core_load *slot = &loads->slots[j];
-
-            if (slot->load.node_id == node->id && count < loads->slots_count &&
-                is_fresh(core, slot, now)) {
-                items[count] = mu_load_age(&slot->load, now.ms - slot->arrived.ms);
-                items[count++].node = node->name;
-            }
+        if (load) {
+            items[count] = mu_load_age(load, now.ms - arrived.ms);
+            items[count++].node = node->name;
         }
     }
-    return (struct mu_loads){.items = items, .count = count};
+    return (struct mu_loads){.items = items, .count = count, .is_sorted = true};
+}
+
+struct mu_load_context
+mu_core_get_load_context(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    return (struct mu_load_context){.policy = mu_core_get_load_policy(core),
+                                    .reporters_count = state->members_count,
+                                    .has_jobs = mu_safety_has_runs(state, core->node_id),
+                                    .has_targets = core->phase == MU_CORE_ACTIVE,
+                                    .targets_sum = mu_load_targets_sum(state, core->node_id)};
 }
 
 struct mu_load_policy

@@ -40,6 +40,9 @@ void mu_loads_measured(struct mu_core *core, const struct mu_load *load);
 void mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnation,
                       struct mu_span body);
 
+/* Returns a checksum of the daemons that are members. */
+uint64_t mu_loads_members_sum(const struct mu_state *state);
+
 /* Called after every event. */
 void mu_loads_consider(struct mu_core *core);
 

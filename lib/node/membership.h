@@ -143,8 +143,8 @@ void mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid);
 /* The epoch of a quorate view of so many members that follows 'epoch'. */
 uint64_t mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,
                               uint32_t members_count);
-/* Whether we, who are few or had no quorum until now, lack what a daemon in the ring
- * knows, or has on its disk, and others may have acknowledged. */
+/* Whether we, who are few, one of two, or had no quorum until now, lack what a daemon in
+ * the ring knows, or has on its disk, and others may have acknowledged. */
 bool mu_gather_is_overtaken(const struct mu_core *core);
 /* Whether the configuration may be changed with this node's disk. */
 bool mu_gather_may_count(const struct mu_core *core, const struct mu_core_hello *hello);

@@ -19,10 +19,10 @@ says(const struct mu_pending_op *notify, const char *name, const char *value)
 
 /* Of several monitors one is enough: each more would hold up the promotion. */
 static void
-mark(struct mu_core *core, const char *resource, bool is_vacant)
+mark(struct mu_agents *agents, const char *resource, bool is_vacant)
 {
-    for (size_t i = 0; i < core->execution.recurring.count; i++) {
-        struct mu_core_recurring *recurring = &core->execution.recurring.items[i];
+    for (size_t i = 0; i < agents->recurring.count; i++) {
+        struct mu_core_recurring *recurring = &agents->recurring.items[i];
 
         if (strcmp(recurring->op.resource, resource) == 0 &&
             strcmp(recurring->op.name, "monitor") == 0) {
@@ -33,18 +33,19 @@ mark(struct mu_core *core, const char *resource, bool is_vacant)
 }
 
 void
-mu_no_primary_hear(struct mu_core *core, const struct mu_pending_op *notify)
+mu_no_primary_hear(struct mu_agents *agents, const struct mu_pending_op *notify)
 {
     if (says(notify, "notify_operation", "promote")) {
-        mark(core, notify->op.resource, false);
+        mark(agents, notify->op.resource, false);
     } else if (says(notify, "notify_operation", "demote") &&
                says(notify, "notify_type", "post")) {
-        mark(core, notify->op.resource, true);
+        mark(agents, notify->op.resource, true);
     }
 }
 
 bool
-mu_no_primary_is_due(const struct mu_core *core, const struct mu_core_recurring *recurring)
+mu_no_primary_is_due(const struct mu_core *core, const struct mu_agents *agents,
+                     const struct mu_core_recurring *recurring)
 {
     const struct mu_state *state = &core->state;
 
@@ -54,7 +55,7 @@ mu_no_primary_is_due(const struct mu_core *core, const struct mu_core_recurring 
     for (uint32_t i = 0; i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
 
-        if (action->node_id == core->node_id && action->run != MU_RUN_DONE &&
+        if (action->node_id == agents->node_id && action->run != MU_RUN_DONE &&
             strcmp(action->op.resource, recurring->op.resource) == 0) {
             return false;
         }

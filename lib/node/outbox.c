@@ -158,8 +158,7 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
     if (message->type == MU_MSG_SYNCED &&
         mu_body_decode(&core->scratch, message->body, mu_body_synced, &synced) &&
         (synced.view & MU_SYNCED_MOVE) != 0) {
-        mu_execution_hear_move(core, message->node_id,
-                               synced.view & ~MU_SYNCED_MOVE);
+        mu_migration_receive(core, message->node_id, synced.view & ~MU_SYNCED_MOVE);
         return;
     }
     if (message->type == MU_MSG_TICK) {
@@ -194,6 +193,9 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
     case MU_MSG_SNAPSHOT:
         mu_view_snapshot(core, node_id, body);
         return;
+    case MU_MSG_LOADS:
+        mu_remote_loads_receive(core, node_id, body);
+        return;
     case MU_MSG_LOAD:
         mu_loads_receive(core, node_id, message->incarnation, body);
         return;
@@ -207,7 +209,9 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
     case MU_MSG_RECURRING:
     case MU_MSG_REQUEST:
     case MU_MSG_JOBS:
+    case MU_MSG_LINKS:
         break;
+        return;
     }
     if (!core->membership.is_decided) {
         return;
@@ -243,6 +247,7 @@ owed_settle(struct mu_core *core, uint64_t sequence)
 {
     mu_coordination_delivered(core, sequence);
     mu_jobs_delivered(core, sequence);
+    mu_link_news_delivered(core, sequence);
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
@@ -403,18 +408,25 @@ mu_outbox_deadline(const struct mu_core *core)
 }
 
 void
+mu_outbox_send_request(struct mu_core *core, enum mu_lane lane, struct mu_request request)
+{
+    struct mu_body_request body;
+
+    request.request = mu_outbox_next_request(core);
+    request.user = "musterd";
+    body = mu_body_request_make(&request, core->wall_ms);
+    (void)mu_outbox_send(core, MU_MSG_REQUEST, lane,
+                         mu_body_encode(&core->scratch, mu_body_request, &body));
+}
+
+void
 mu_outbox_send_attribute(struct mu_core *core, const char *node, const struct mu_pair *change)
 {
-    const struct mu_request request = {.type = MU_REQUEST_ATTRIBUTE,
-                                       .request = mu_outbox_next_request(core),
-                                       .user = "musterd",
-                                       .node = node,
-                                       .name = change->name,
-                                       .value = change->value};
-    struct mu_body_request body = mu_body_request_make(&request, core->wall_ms);
-
-    (void)mu_outbox_send(core, MU_MSG_REQUEST, MU_LANE_RESULT,
-                         mu_body_encode(&core->scratch, mu_body_request, &body));
+    mu_outbox_send_request(core, MU_LANE_RESULT,
+                           (struct mu_request){.type = MU_REQUEST_ATTRIBUTE,
+                                               .node = node,
+                                               .name = change->name,
+                                               .value = change->value});
 }
 
 uint64_t

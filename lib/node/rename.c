@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "node/core_private.h"
+#include "replica/remotes.h"
 
 /* Plans wait for so long: without its constraints the node would get the wrong
  * work. */
@@ -73,9 +74,9 @@ mu_rename_consider(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    for (uint32_t i = 0; state->config && i < state->nodes_count; i++) {
-        const struct mu_config_node *former =
-            mu_state_find_renamed(state, &state->nodes[i]);
+    for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL);
+         state->config && node; node = mu_remotes_next_voter(state, node)) {
+        const struct mu_config_node *former = mu_state_find_renamed(state, node);
 
         if (!former) {
             continue;
@@ -88,7 +89,7 @@ mu_rename_consider(struct mu_core *core)
              mu_instant_is_due(core->rename.due, core->now))) {
             core->rename.index = state->config_index;
             core->rename.due = mu_instant_after(core->now, RETRY_MS);
-            rename_propose(core, former->name, state->nodes[i].name);
+            rename_propose(core, former->name, node->name);
         }
         return !mu_instant_is_due(core->rename.hold, core->now);
     }

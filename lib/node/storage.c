@@ -16,6 +16,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "node/core_private.h"
+#include "replica/remotes_kept.h"
 #include "replica/removed.h"
 
 static const int64_t RETRY_MS = 5000;
@@ -59,6 +60,7 @@ struct kept {
     uint32_t down_count;
     struct mu_ring_id ring; /* In which that was known. */
     const char *boot_id;    /* Ring ids can repeat after a power loss. */
+    struct mu_remotes_kept remotes;
 };
 
 static struct mu_core_record
@@ -138,11 +140,14 @@ static void
 kept_visit(struct mu_archive *archive, struct kept *kept)
 {
     mu_state_visit_kept(archive, kept->state);
-    if (mu_archive_more(archive, kept->down_count > 0)) {
+    if (mu_archive_more(archive, kept->down_count > 0 || kept->remotes.is_present)) {
         mu_body_ids(archive, kept->down_ids, &kept->down_count);
         mu_archive_u32(archive, &kept->ring.node);
         mu_archive_u64(archive, &kept->ring.seq);
         mu_archive_text(archive, &kept->boot_id);
+    }
+    if (mu_archive_more(archive, kept->remotes.is_present)) {
+        mu_remotes_kept_visit(archive, &kept->remotes);
     }
 }
 
@@ -357,33 +362,62 @@ mu_storage_load(struct mu_core *core)
     steps_replay(core);
 }
 
+/* Reads what stands beside the promise, on 'arena'. Null if there is nothing to trust. */
+static struct kept *
+kept_read(const struct mu_core *core, struct mu_arena *arena)
+{
+    struct kept *kept = mu_arena_new(arena, struct kept, 1);
+
+    kept->state = mu_arena_new(arena, struct mu_state, 1);
+    return !core->is_damaged && core->storage.kept.size > 0 &&
+                   mu_body_decode(arena, core->storage.kept, kept_visit, kept)
+               ? kept
+               : NULL;
+}
+
+bool
+mu_storage_has_remotes(const struct mu_core *core)
+{
+    struct mu_arena arena;
+    const struct kept *kept;
+    bool has_remotes;
+
+    mu_arena_init(&arena, core->scratch.size_max);
+    kept = kept_read(core, &arena);
+    has_remotes = kept && kept->remotes.is_present;
+    mu_arena_done(&arena);
+    return has_remotes;
+}
+
+static bool
+is_promise_newest(const struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        if (core->membership.hellos[i].body.promised_epoch > core->storage.promised_epoch ||
+            core->membership.hellos[i].body.is_damaged) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Without this, a restart of the last daemon would fence a node on which an administrator
  * has stopped the cluster. The record holds only in the ring in which it was made: while
  * this node was outside, the other might have been forced to start. And a newer promise
  * might have had it as a member. */
-void
-mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
+static void
+voters_restore(struct mu_core *core, struct mu_apply *apply, struct kept kept)
 {
     struct mu_state *state = &core->state;
-    struct kept kept = {
-        .state = mu_arena_new(&core->scratch, struct mu_state, 1)};
     uint32_t absent = 0;
 
-    if (core->is_damaged || core->storage.kept.size == 0 ||
-        !mu_body_decode(&core->scratch, core->storage.kept, kept_visit, &kept) || kept.down_count == 0 ||
-        kept.ring.node != core->membership.ring.node || kept.ring.seq != core->membership.ring.seq ||
-        strcmp(kept.boot_id, core->boot_id) != 0) {
+    if (kept.down_count == 0 || kept.ring.node != core->membership.ring.node ||
+        kept.ring.seq != core->membership.ring.seq || strcmp(kept.boot_id, core->boot_id) != 0) {
         return;
     }
     for (uint32_t i = 0; i < core->membership.members_count; i++) {
         if (!mu_state_find_member(state, core->membership.members[i].node_id)) {
             return; /* A daemon runs there, and is silent. */
-        }
-    }
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (core->membership.hellos[i].body.promised_epoch > core->storage.promised_epoch ||
-            core->membership.hellos[i].body.is_damaged) {
-            return;
         }
     }
     for (uint32_t i = 0; i < kept.down_count; i++) {
@@ -405,6 +439,32 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
                             "it was already down when the cluster stopped");
     }
     mu_apply_completeness(apply);
+}
+
+/* After a forced start, a node that is missing might have gone on without this disk. */
+static bool
+is_last_membership_here(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_all = true;
+
+    for (uint32_t i = 0; i < core->storage.promised_count; i++) {
+        is_all &= mu_state_find_member(state, core->storage.promised_ids[i]) != NULL;
+    }
+    return is_all || state->members_count >= mu_state_majority(state);
+}
+
+void
+mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
+{
+    const struct kept *kept = kept_read(core, &core->scratch);
+
+    if (kept && is_promise_newest(core)) {
+        voters_restore(core, apply, *kept);
+        if (is_last_membership_here(core)) {
+            mu_remotes_kept_restore(apply, &kept->remotes);
+        }
+    }
 }
 
 static uint32_t
@@ -429,7 +489,7 @@ is_kept_empty(const struct mu_state *state)
     uint32_t ids[MU_MEMBERS_COUNT_MAX];
 
     return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
-           down_list(state, ids) == 0;
+           state->remotes_count == 0 && down_list(state, ids) == 0;
 }
 
 static size_t
@@ -452,10 +512,14 @@ kept_encode(struct mu_core *core)
     struct mu_state state = core->state;
     struct kept *kept = mu_arena_new(&core->scratch, struct kept, 1);
     struct mu_removed removed;
-    size_t size = 0;
+    size_t reserved;
+    size_t size;
     uint32_t tickets = 0;
     uint32_t locks = 0;
 
+    kept->remotes = mu_remotes_kept_make(&state, &core->scratch);
+    reserved = mu_removed_reserve(&state);
+    size = mu_remotes_kept_size(&kept->remotes) + reserved;
     while (tickets < state.tickets_count) {
         size += ticket_size(&state.tickets[tickets]);
         if (size > KEPT_SIZE_MAX) {
@@ -473,7 +537,7 @@ kept_encode(struct mu_core *core)
     state.tickets_count = tickets;
     state.locks_count = locks;
     removed = mu_removed_left(&core->scratch, &core->state,
-                              size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0);
+                              reserved + (size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0));
     state.removed = removed.items;
     state.removed_count = removed.count;
     kept->state = &state;
@@ -487,7 +551,9 @@ kept_encode(struct mu_core *core)
 static bool
 is_kept_due(struct mu_core *core)
 {
+    const struct mu_state *state = &core->state;
     struct mu_span kept;
+    uint64_t stamp;
 
     if (core->storage.promised_epoch != core->state.epoch ||
         core->storage.promised_epoch == 0 ||
@@ -496,6 +562,14 @@ is_kept_due(struct mu_core *core)
          core->storage.is_kept_empty)) {
         return false;
     }
+    /* With many remote nodes not every result is worth the comparison. */
+    stamp = state->view + state->version + (uint64_t)state->time_ms + state->kept_serial;
+    if (state->remotes_count > 0 && core->storage.is_kept_stored &&
+        stamp == core->storage.kept_stamp && state->locks_count == core->storage.kept_locks_count) {
+        return false;
+    }
+    core->storage.kept_stamp = stamp;
+    core->storage.kept_locks_count = state->locks_count;
     kept = kept_encode(core);
     return !core->storage.is_kept_stored || kept.size != core->storage.kept.size ||
            memcmp(kept.data, core->storage.kept.data, kept.size) != 0;
@@ -526,6 +600,7 @@ promise_persist(struct mu_core *core, struct promise *promise)
     core->storage.is_kept_stored = true;
     core->storage.is_kept_empty = is_kept_empty(&core->state);
     core->storage.kept_removed_index = core->state.removed_index;
+    core->storage.kept_serial = core->state.kept_serial;
     promise->kept = kept;
     core->storage.epoch_persist_id = core->storage.next_persist_id++;
     core->storage.epoch_persist_epoch = promise->epoch;
@@ -933,10 +1008,13 @@ is_promise_unknown(const struct mu_core *core)
 static void
 promised_send(struct mu_core *core)
 {
-    struct mu_body_promised promised = {core->storage.promised_epoch};
+    struct mu_body_promised promised = {.epoch = core->storage.promised_epoch};
 
     if (core->phase == MU_CORE_ACTIVE &&
         core->storage.promised_epoch == core->state.epoch) {
+        promised.kept_serial = core->state.remotes_count > 0 && core->storage.is_kept_stored
+                                   ? core->storage.kept_serial
+                                   : 0;
         core->storage.promised_view = core->state.view;
         (void)mu_outbox_enqueue(
             core, MU_MSG_PROMISED, MU_LANE_VIEW,

@@ -76,6 +76,9 @@ struct mu_core_storage {
     bool is_kept_stored;           /* It is known to be on disk, or will be. */
     bool is_kept_empty;            /* Nothing is in it but: */
     uint64_t kept_removed_index;   /* See removed.h. */
+    uint64_t kept_serial;          /* Of the state from which 'kept' was made. */
+    uint64_t kept_stamp;           /* Changes with the state that was compared with it last. */
+    uint32_t kept_locks_count;     /* Of that state. */
     struct mu_instant config_hold; /* After a failure: nothing before that. */
     struct mu_instant epoch_hold;
 };
@@ -86,8 +89,10 @@ void mu_storage_hello(const struct mu_core *core, struct mu_body_hello *hello);
 /* Starts the state from the disk's configuration. */
 void mu_storage_load(struct mu_core *core);
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says
- * so of all of them and they are in the ring. */
+ * so of all of them and they are in the ring; and the remote nodes that were down. */
 void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply);
+/* Tells whether the cluster had remote nodes when this node made its promise. */
+bool mu_storage_has_remotes(const struct mu_core *core);
 /* Compares the disk with a state that was just received. */
 void mu_storage_compare(struct mu_core *core);
 /* Discards the result of that comparison: the state is replaced. */

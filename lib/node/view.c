@@ -373,6 +373,14 @@ unsupported_report(struct mu_core *core, uint32_t node_id, uint32_t level)
     core->is_changed = true;
 }
 
+/* Release 0.2 would take a remote node for a voter, or start its resources a second time. */
+static bool
+lacks_remotes(const struct mu_core *core, uint32_t level)
+{
+    return level < MU_FEATURE_REMOTE &&
+           (core->membership.is_hot ? core->state.remotes_count > 0 : mu_storage_has_remotes(core));
+}
+
 void
 mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
               uint64_t incarnation, struct mu_span body)
@@ -390,6 +398,11 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
     split_report(core, node_id, &decoded);
     if (!hello && mu_gather_is_unsupported(core, decoded.feature_level)) {
         unsupported_report(core, node_id, decoded.feature_level);
+    } else if (!hello && lacks_remotes(core, decoded.feature_level)) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
+                      "cannot admit node ID %u: its musterd is too old for remote nodes and "
+                      "bundles; upgrade it, or remove them from the configuration",
+                      node_id);
     }
     /* A member can leave the group and be back before any view says so. Who was only
      * left out as silent, and has its state, has missed nothing. */
@@ -653,7 +666,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     if (own && own->state == MU_NODE_STATE_PENDING) {
         join_finish(core); /* A ring came between the state and its receipt. */
     }
-    mu_execution_check_moves(core);
+    mu_migration_consider(core, mu_agents_find(core, core->node_id));
     mu_outbox_resend(core, true);
 }
 
@@ -832,7 +845,7 @@ mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body)
         return; /* What was replayed has put us out again. */
     }
     join_finish(core);
-    mu_execution_say_moves(core);
+    mu_migration_acknowledge_all(core, 0);
     mu_outbox_resend(core, true);
     mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_VIEW,
                   "received the cluster state of membership view %llu (%zu "
@@ -930,7 +943,7 @@ is_nodelist_news(const struct mu_core *core)
         const struct mu_body_node *listed = &core->nodelist[i];
         const struct mu_state_node *node = mu_state_find_node(state, listed->id);
 
-        is_news |= node ? strcmp(node->name, listed->name) != 0 &&
+        is_news |= node ? mu_state_is_voter(node) && strcmp(node->name, listed->name) != 0 &&
                               mu_apply_may_rename(state, listed->name)
                         : mu_apply_may_add_voter(state);
     }
@@ -1214,7 +1227,8 @@ mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
             mu_state_epoch_generation(epoch)) {
         return false;
     }
-    return !mu_gather_is_unsupported(core, hello->body.feature_level);
+    return !mu_gather_is_unsupported(core, hello->body.feature_level) &&
+           !lacks_remotes(core, hello->body.feature_level);
 }
 
 /* Who is being shot right now must not come in: the shot would hit the new

@@ -7,10 +7,12 @@
 #include "model/params.h"
 #include "replica/safety.h"
 
+/* A connection needs no fencing of its executor before it starts elsewhere. */
 static bool
-is_device(const struct mu_agent_spec *agent)
+is_exempt(const struct mu_agent_spec *agent)
 {
-    return strcmp(agent->class_name, "stonith") == 0;
+    return strcmp(agent->class_name, "stonith") == 0 ||
+           mu_config_is_connection(agent->provider, agent->type);
 }
 
 bool
@@ -18,7 +20,7 @@ mu_work_is_launch(const struct mu_pending_op *op)
 {
     return (op->task == MU_TASK_START || op->task == MU_TASK_PROMOTE ||
             op->task == MU_TASK_MIGRATE_TO || op->task == MU_TASK_MIGRATE_FROM) &&
-           !is_device(&op->agent);
+           !is_exempt(&op->agent);
 }
 
 /* SOME outweighs UNKNOWN, which outweighs NONE. */
@@ -36,10 +38,11 @@ pending_assess(const struct mu_state *state, const struct mu_state_node *node)
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *op = &state->pending_ops[i];
 
-        if (op->task == MU_TASK_MIGRATE_TO && strcmp(op->migrate_target, node->name) == 0) {
+        if (op->task == MU_TASK_MIGRATE_TO && !is_exempt(&op->agent) &&
+            strcmp(op->migrate_target, node->name) == 0) {
             return MU_GUARD_WORK_SOME;
         }
-        if (op->node_id == node->id && !is_device(&op->agent)) {
+        if (op->node_id == node->id && !is_exempt(&op->agent)) {
             work = join(work, mu_work_is_launch(op) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_UNKNOWN);
         }
     }
@@ -65,9 +68,10 @@ history_assess(const struct mu_state *state, const struct mu_state_node *node)
         if (row->slot != MU_SLOT_LAST) {
             continue;
         }
-        if (row->node_id == node->id && !is_device(&row->agent)) {
+        if (row->node_id == node->id && !is_exempt(&row->agent)) {
             hold = mu_evidence_hold(state, row);
-        } else if (*row->migrate_target && strcmp(row->migrate_target, node->name) == 0) {
+        } else if (*row->migrate_target && !is_exempt(&row->agent) &&
+                   strcmp(row->migrate_target, node->name) == 0) {
             hold = mu_safety_hold(state, node, row->op.resource);
         }
         if (hold != MU_HOLD_NO) {
@@ -158,6 +162,51 @@ mu_work_assess(const struct mu_state *state, uint32_t node_id)
         work = join(work, history_assess(state, node));
     }
     return work == MU_GUARD_WORK_NONE && !is_probed(state, node_id) ? MU_GUARD_WORK_UNKNOWN : work;
+}
+
+bool
+mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (history->rows[i].slot == MU_SLOT_LAST &&
+            mu_evidence_hold(state, &history->rows[i]) != MU_HOLD_NO) {
+            return false;
+        }
+    }
+    return !node->remote.is_unprobed && !mu_state_next_pending_op(state, node, NULL);
+}
+
+const struct mu_map *
+mu_work_list_engaged(struct mu_arena *arena, const struct mu_state *state)
+{
+    struct mu_map *engaged = mu_arena_new(arena, struct mu_map, 1);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+    const struct mu_state_node *node;
+
+    mu_map_init(engaged, arena);
+    for (uint32_t i = 0; i < state->jobs.runs_count; i++) {
+        *mu_map_at(engaged, state->jobs.runs[i].node_id) = 1;
+    }
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        *mu_map_at(engaged, state->moves[i].target_id) = 1;
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].task == MU_TASK_MIGRATE_TO &&
+            (node = mu_state_find_node_by_name(state, state->pending_ops[i].migrate_target))) {
+            *mu_map_at(engaged, node->id) = 1;
+        }
+    }
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (row->slot == MU_SLOT_LAST && *row->migrate_target && !is_exempt(&row->agent) &&
+            (node = mu_state_find_node_by_name(state, row->migrate_target)) &&
+            mu_safety_hold(state, node, row->op.resource) != MU_HOLD_NO) {
+            *mu_map_at(engaged, node->id) = 1;
+        }
+    }
+    return engaged;
 }
 
 static bool

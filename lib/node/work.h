@@ -4,13 +4,14 @@
 
 /* Work: whether a node runs anything that its lease must cover.
  *
- * Work is every resource except fence devices, and every run of a job.
+ * Work is every resource except fence devices and connections, and every run of a job.
  *
  * Invariant: the answer is NONE only with proof, because a node without work is not reset. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/map.h"
 #include "guard/control.h"
 #include "replica/state.h"
 
@@ -19,6 +20,12 @@ bool mu_work_is_launch(const struct mu_pending_op *op);
 
 /* Returns what 'state' shows of the member 'node_id'. */
 enum mu_guard_work mu_work_assess(const struct mu_state *state, uint32_t node_id);
+
+/* Tells whether the history and the pending operations of the remote 'node' show no work. */
+bool mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Returns the ids of the nodes that have runs, or that a live migration might have reached. */
+const struct mu_map *mu_work_list_engaged(struct mu_arena *arena, const struct mu_state *state);
 
 /* Tells whether a resource is unmanaged or in maintenance on the node. A user can then start
  * it there without a trace in the state. */

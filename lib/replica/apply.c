@@ -5,6 +5,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "replica/apply_link.h"
 #include "replica/fence.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -24,8 +25,8 @@ static const int64_t WALL_SLACK_MS = 2000;
 
 /* What will be looked for is forgotten. What is not configured any more and was
  * held there is not looked for: it stays on record, to be stopped. */
-static void
-node_reset(struct mu_apply *apply, struct mu_state_node *node)
+void
+mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
     struct mu_state_node_history *history;
@@ -83,7 +84,7 @@ synced_apply(struct mu_apply *apply, const struct mu_body_synced *body)
         node->state != MU_NODE_STATE_PENDING) {
         return;
     }
-    node_reset(apply, node);
+    mu_apply_node_reset(apply, node);
     node->has_run = true;
     node->joined_view = state->view;
     mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE,
@@ -103,6 +104,10 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
         return;
     }
     member->has_promised = true;
+    if (body->kept_serial > member->kept_serial && mu_state_level(state) >= MU_FEATURE_REMOTE) {
+        member->kept_serial = body->kept_serial;
+        mu_runner_advance(apply);
+    }
     mu_apply_completeness(apply);
     if (state->is_complete && !was_complete) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
@@ -118,10 +123,9 @@ static void
 tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
 {
     struct mu_state *state = apply->state;
+    int64_t elapsed_ms = body->time_ms > state->time_ms ? body->time_ms - state->time_ms : 0;
 
-    if (body->time_ms > state->time_ms) {
-        state->time_ms = body->time_ms;
-    }
+    state->time_ms += elapsed_ms;
     state->wall_ms = body->wall_ms;
     state->is_config_waiting = false; /* It would have come by now. */
     mu_apply_jobs_propose(apply);
@@ -132,6 +136,9 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
+        if (node->is_remote) {
+            continue;
+        }
         if (mu_state_is_left_alone(node) &&
             !mu_safety_is_left_alone(state, node)) {
             node->grace_until_ms = state->time_ms + MU_STATE_GRACE_MS;
@@ -150,6 +157,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
                                 "period");
         }
     }
+    mu_apply_remote_tick(apply, body, elapsed_ms);
     mu_dampen_tick(apply);
     mu_runner_tick(apply);
     mu_fence_tick(apply);
@@ -168,11 +176,10 @@ decide_apply(struct mu_apply *apply, const struct mu_body_decide *body)
     mu_runner_install(apply, body);
 }
 
-/* The message names no node: it is about its sender. */
 static void
 recurring_apply(struct mu_apply *apply, const struct mu_body_recurring *body)
 {
-    mu_apply_recurring(apply, apply->sender_id, body);
+    mu_apply_recurring(apply, body->node_id != 0 ? body->node_id : apply->sender_id, body);
 }
 
 void
@@ -211,11 +218,15 @@ mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
     case MU_MSG_JOBS:
         APPLY_BODY(jobs, mu_apply_jobs);
         break;
+    case MU_MSG_LINKS:
+        APPLY_BODY(links, mu_apply_links);
+        break;
     case MU_MSG_HELLO:
     case MU_MSG_EXCLUDE:
     case MU_MSG_VIEW:
     case MU_MSG_SNAPSHOT:
     case MU_MSG_LOAD:
+    case MU_MSG_LOADS:
         break; /* These belong to lib/node. */
     }
 }
@@ -239,6 +250,20 @@ node_log_kind(enum mu_node_state to)
     return to == MU_NODE_STATE_UNCLEAN ? MU_LOG_NODE_LOST : MU_LOG_PLAIN;
 }
 
+/* The links of a voter end with its daemon's part in the view. */
+static void
+links_end(struct mu_apply *apply, const struct mu_state_node *node)
+{
+    if (mu_state_is_voter(node) && apply->state->remotes_count > 0) {
+        mu_apply_link_dismiss(
+            apply, node,
+            &(struct mu_link_loss){
+                .cause = MU_LINK_CAUSE_EXECUTOR,
+                .reason = mu_text_make(apply->scratch, "node \"%s\" has left", node->name),
+                .is_unheard = true});
+    }
+}
+
 void
 mu_apply_node_state(struct mu_apply *apply, struct mu_state_node *node,
                     enum mu_node_state to, const char *why)
@@ -252,9 +277,14 @@ mu_apply_node_state(struct mu_apply *apply, struct mu_state_node *node,
     }
     mu_apply_trace(apply, is_bad ? MU_TRACE_WARNING : MU_TRACE_INFO,
                    MU_TOPIC_VIEW, &about, "node \"%s\" is %s: %s", node->name,
-                   mu_state_node_word(to), why);
+                   node->is_remote && to == MU_NODE_STATE_LOST_GRACE ? "not connected"
+                                                                     : mu_state_node_word(to),
+                   why);
+    if (to == MU_NODE_STATE_LOST_GRACE) {
+        links_end(apply, node);
+    }
     node->state = to;
-    node->is_unheard = false;
+    node->is_unheard &= node->is_remote && is_bad;
     node->since_ms = apply->state->wall_ms;
     if (to == MU_NODE_STATE_UNCLEAN) {
         /* What waited for it in peace must not wait for a broken node. */
@@ -272,6 +302,7 @@ mu_apply_node_lost(struct mu_apply *apply, struct mu_state_node *node)
     struct mu_state *state = apply->state;
     uint32_t i = 0;
 
+    links_end(apply, node);
     mu_fence_end_unfencing(apply, node->id);
     while (i < state->pending_ops_count) {
         const struct mu_pending_op flight = state->pending_ops[i];
@@ -311,6 +342,8 @@ mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node)
     const struct mu_state_filter filter = {.node_id = node->id};
     uint32_t i = 0;
 
+    links_end(apply, node);
+    mu_apply_remote_empty(apply, node);
     mu_fence_end_unfencing(apply, node->id);
     /* Where nobody saw it go, its moves are still in flight. */
     for (uint32_t k = 0; k < state->pending_ops_count; k++) {

@@ -26,6 +26,8 @@ enum mu_outcome_type {
     MU_OUTCOME_NODE_REPLY, /* 'text' is what 'node_id' found for our 'request';
                               'index' is our node id. */
     MU_OUTCOME_JOBS_APPLIED, /* Batch number 'index' of the job table; see 'finished'. */
+    MU_OUTCOME_LINK,       /* The link, the executor or the lease of the remote node
+                              'node_id' has changed, or an attempt to connect is over. */
     MU_OUTCOME_TRACE,      /* A line of the story. */
 };
 
@@ -195,6 +197,9 @@ void mu_apply_move_found(struct mu_state *state,
 void mu_apply_moves_end(struct mu_apply *apply,
                         const struct mu_state_node *node,
                         const char *resource);
+
+/* Forgets what will be probed anew on a node whose daemon has restarted. */
+void mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node);
 
 /* Forgets all that is known to have happened on a node. */
 void mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node);

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "model/lease.h"
-#include "replica/apply.h"
+#include "replica/apply_link.h"
 #include "replica/difference.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
@@ -90,6 +90,11 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body,
     }
     if (r == 0) {
         r = lease_check(apply, config, err);
+    }
+    if (r == 0 && mu_state_level(state) >= MU_FEATURE_REMOTE &&
+        (!mu_remotes_check_config(state, config, apply->scratch, err) ||
+         !mu_removed_check_config(state, config, err))) {
+        r = -EBADMSG;
     }
     if (r == 0 && draft) {
         draft->config = config;
@@ -417,8 +422,7 @@ proposal_commit(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     struct mu_state_proposal proposal = state->proposal;
-    struct mu_removed former =
-        mu_removed_list(apply->scratch, state->config);
+    struct mu_removed former;
     struct mu_outcome *outcome;
     int r;
 
@@ -427,11 +431,14 @@ proposal_commit(struct mu_apply *apply)
         mu_apply_jobs_commit(apply, &proposal);
         return;
     }
+    former =
+        mu_removed_list(apply->scratch, state->config, mu_state_level(state) >= MU_FEATURE_REMOTE);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {
         return;
     }
+    mu_apply_remote_config(apply, &former, proposal.was_interrupted);
     mu_apply_roles_moved(apply);
     state->revisions = mu_revision_after(state->arena, state, &proposal);
     state->config_epoch += mu_revision_steps(&proposal);

@@ -72,7 +72,7 @@ is_alive(const struct mu_state *state, const struct mu_job_entry *entry)
 
 /* Whether an entry is worth storing. A client hears why not. */
 static int
-entry_check(struct mu_apply *apply, const struct mu_job_entry *entry,
+entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t size_waiting,
             struct mu_errbuf *err)
 {
     const struct mu_state *state = apply->state;
@@ -86,8 +86,7 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry,
                            "with \"muster configure\"");
         return -EPROTO;
     }
-    if (state->job_entries_count >= WAITING_COUNT_MAX ||
-        waiting_size(state) > WAITING_SIZE_MAX) {
+    if (state->job_entries_count >= WAITING_COUNT_MAX || size_waiting > WAITING_SIZE_MAX) {
         mu_errbuf_set(err, "too many job updates are waiting to be committed; "
                            "try again later");
         return -EAGAIN;
@@ -166,10 +165,34 @@ is_of_old_job(const struct mu_state *state, const struct mu_job_entry *entry)
            mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
 }
 
+/* The sender gives a time only for an end that has had to wait. */
+static int64_t
+end_time_ms(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    const struct mu_job_run *run = mu_job_table_find_run(&state->jobs, entry->number);
+
+    return run && mu_state_level(state) >= MU_FEATURE_JOB_END_TIME && entry->wall_ms > 0 &&
+                   entry->wall_ms >= run->granted_ms && entry->wall_ms < state->wall_ms
+               ? entry->wall_ms
+               : state->wall_ms;
+}
+
+/* A member speaks for itself, and for a remote node that has told it the end of a run. Such an
+ * end stays true if the node is lost or taken over meanwhile. */
+static uint32_t
+reporter_find(const struct mu_apply *apply, const struct mu_job_entry *entry)
+{
+    const struct mu_job_run *run = mu_job_table_find_run(&apply->state->jobs, entry->number);
+    const struct mu_state_node *node = run ? mu_state_find_node(apply->state, run->node_id) : NULL;
+
+    return node && node->is_remote ? node->id : apply->sender_id;
+}
+
 void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
     struct mu_state *state = apply->state;
+    size_t size_waiting = waiting_size(state);
 
     if (mu_state_level(state) < MU_FEATURE_JOB_OPTIONS && has_options(body)) {
         level_refuse(apply, body);
@@ -183,8 +206,9 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
         entry.incarnation = apply->sender_incarnation;
         entry.wall_ms = state->wall_ms;
         if (entry.type == MU_JOB_ENTRY_END) {
-            entry.node_id = apply->sender_id; /* Each speaks for itself. */
+            entry.node_id = reporter_find(apply, &entry);
             entry.has_options = is_of_old_job(state, &entry);
+            entry.wall_ms = end_time_ms(state, &body->entries[i]);
         }
         if (entry.request != 0 &&
             mu_state_find_request(state, entry.incarnation, entry.request)) {
@@ -195,9 +219,10 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
             is_waiting(state, entry.incarnation, entry.request)) {
             continue; /* Sent again after a view change. */
         }
-        r = entry_check(apply, &entry, &err);
+        r = entry_check(apply, &entry, size_waiting, &err);
         if (r == 0) {
             entry_add(apply, &entry);
+            size_waiting += state->job_entries[state->job_entries_count - 1].bytes.size;
         } else if (entry.request != 0) {
             mu_apply_answer(apply, entry.request, r, err.text);
         }

@@ -104,6 +104,9 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
         return false;
     }
     is_any = mu_state_forget(state, &filter) > 0;
+    if (is_any && target && target->is_remote) {
+        mu_state_get_node(state, target_id)->remote.is_unprobed = true;
+    }
     /* Nobody probes what has left the configuration: it must be stopped there. */
     if (row && target && is_removed(state, resource) &&
         (is_any || target->state != MU_NODE_STATE_DOWN)) {

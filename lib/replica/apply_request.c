@@ -12,6 +12,7 @@
 #include "model/ticket_edit.h"
 #include "replica/apply.h"
 #include "replica/fence.h"
+#include "replica/remotes.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -102,7 +103,7 @@ way_clear(struct mu_apply *apply, const struct mu_state_filter *about)
 static bool
 cannot_probe(const struct mu_state *state, const struct mu_state_node *node)
 {
-    return mu_state_is_left_alone(node) ||
+    return mu_state_is_left_alone(node) || (node->is_remote && node->executor_id == 0) ||
            (node->state == MU_NODE_STATE_UNCLEAN &&
             mu_state_level(state) >= MU_FEATURE_UNCLEAN_HISTORY);
 }
@@ -126,6 +127,10 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         mu_safety_hold(state, node, resource) != MU_HOLD_NO) {
         return false;
     }
+    /* The state knows where a connection stands, and no probe would tell more. */
+    if (mu_remotes_find_by_connection(state, resource) && !has_failed(state, node, resource)) {
+        return false;
+    }
     if (!way_clear(apply, &filter)) {
         filter.failures_only = true;
         return mu_state_forget(state, &filter) > 0;
@@ -135,6 +140,8 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         return has_failed(state, node, resource) &&
                mu_removed_retry(state, node->id, filter.resource);
     }
+    node->remote.is_unprobed |=
+        node->is_remote && mu_safety_hold(state, node, resource) == MU_HOLD_YES;
     (void)mu_apply_moves_doubt(state, node, filter.resource);
     return mu_state_forget(state, &filter) > 0;
 }
@@ -315,6 +322,10 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
+        if (node->remote.retry_ms != 0 && is_covered(state->config, node->name, resource)) {
+            node->remote.retry_ms = 0;
+            is_changed = true;
+        }
         if (*body->node && strcmp(body->node, node->name) != 0) {
             continue;
         }
@@ -453,7 +464,40 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
                       node->name, node->name);
         return -EPROTO;
     }
+    if (node->executor_id != 0) {
+        mu_errbuf_set(err,
+                      "cannot confirm that node \"%s\" is down: it is connected; to fence it, "
+                      "run \"muster node fence %s\"",
+                      node->name, node->name);
+        return -EPROTO;
+    }
     mu_apply_confirm(apply, node, body->user);
+    return 0;
+}
+
+static int
+release_do(struct mu_apply *apply, const struct mu_body_request *body, struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    uint32_t count = 0;
+
+    if (!mu_remotes_count_unreachable(state).is_paused) {
+        mu_errbuf_set(err, "fencing is not paused; nothing to change");
+        return 0;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (mu_remotes_is_unreachable(node)) {
+            node->remote.is_released = true;
+            count++;
+        }
+    }
+    mu_errbuf_set(err, "released the fencing of %u unreachable remote node%s", count,
+                  count == 1 ? "" : "s");
+    mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL, "user \"%s\" %s", body->user,
+                   err->text);
+    mu_apply_touch(apply);
     return 0;
 }
 
@@ -565,6 +609,9 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
 {
     const struct mu_state_node *asker =
         mu_state_find_node_by_name(apply->state, body->node);
+    /* An executor relays the reply of its remote node. */
+    const struct mu_state_node *remote =
+        *body->resource ? mu_state_find_node_by_name(apply->state, body->resource) : NULL;
     struct mu_outcome *outcome;
     int64_t request = 0;
 
@@ -575,7 +622,7 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
         outcome->text = body->name;
         return 0;
     }
-    if (!asker || mu_text_parse_int64(body->name, &request) < 0) {
+    if (!asker || (*body->resource && !remote) || mu_text_parse_int64(body->name, &request) < 0) {
         mu_errbuf_set(err, "received a reply from a node, but no matching "
                            "query is pending");
         return -EBADMSG;
@@ -583,7 +630,7 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
     outcome = mu_apply_add(apply, MU_OUTCOME_NODE_REPLY);
     outcome->index = asker->id;
     outcome->request = (uint64_t)request;
-    outcome->node_id = apply->sender_id;
+    outcome->node_id = remote && remote->is_remote ? remote->id : apply->sender_id;
     outcome->text = body->value;
     return 0;
 }
@@ -617,8 +664,33 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
     case MU_REQUEST_WITHDRAW:
         mu_apply_withdraw(apply, body);
         return 0;
+    case MU_REQUEST_FENCE_RELEASE:
+        return release_do(apply, body, err);
     }
     mu_unreachable();
+}
+
+/* A former executor must not overwrite what a remote node has since set through another. */
+static int
+origin_check(const struct mu_apply *apply, const struct mu_body_request *body,
+             struct mu_errbuf *err)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_state_node *node = mu_state_find_node(state, body->remote_id);
+    bool is_connecting = false;
+
+    if (body->remote_id == 0 || (node && node->executor_id == apply->sender_id)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *pending = &state->pending_ops[i];
+
+        is_connecting |= pending->remote_id == body->remote_id && pending->link_epoch != 0 &&
+                         pending->node_id == apply->sender_id;
+    }
+    mu_errbuf_set(err, "request not applied: the connection of the remote node is moving to "
+                       "another member; try again");
+    return is_connecting ? -EAGAIN : -ENOTCONN;
 }
 
 /* Whether it would matter if it were done twice. */
@@ -641,7 +713,8 @@ mu_apply_request(struct mu_apply *apply, const struct mu_body_request *body)
         mu_apply_answer(apply, body->request, 0, "done");
         return;
     }
-    r = request_do(apply, body, &err);
+    r = origin_check(apply, body, &err);
+    r = r < 0 ? r : request_do(apply, body, &err);
     if (r == 0 && changes_state(body->type)) {
         mu_state_add_request(state, apply->sender_incarnation, body->request);
     }

@@ -9,7 +9,7 @@
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/status_edit.h"
-#include "replica/apply.h"
+#include "replica/apply_link.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
 #include "replica/runner.h"
@@ -267,6 +267,24 @@ replaces_presumption(const struct mu_state *state, const struct mu_pending_op *f
     return last && flight->task == MU_TASK_MONITOR && mu_evidence_is_presumed(state, last);
 }
 
+static void
+success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t exec_ms)
+{
+    if (exec_ms >= 0) {
+        mu_state_measure(apply->state,
+                         &(struct mu_state_duration){.name = flight->op.resource,
+                                                     .task = flight->task,
+                                                     .node_id = flight->node_id,
+                                                     .call_id = apply->state->next_call_id - 1,
+                                                     .newest_ms = exec_ms});
+    }
+    if (flight->task == MU_TASK_STOP) {
+        mu_apply_remote_stopped(apply, flight->op.resource);
+    } else if (flight->task == MU_TASK_MONITOR) {
+        mu_apply_remote_probed(apply, flight->op.resource);
+    }
+}
+
 void
 mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
 {
@@ -289,6 +307,9 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         return;
     }
     flight = *found;
+    if (flight.remote_id != 0 && mu_apply_link_result(apply, found, &body->result)) {
+        return;
+    }
     is_news = replaces_presumption(state, &flight);
     body = presumption_resolve(apply, &flight, body);
     entry = entry_make(&flight, body);
@@ -313,13 +334,8 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     if (mark.is_failure && node) {
         failure_write(apply, &entry);
     }
-    if (mark.is_expected && flight.op.interval_ms == 0 && body->result.exec_ms >= 0) {
-        mu_state_measure(state, &(struct mu_state_duration){
-                                    .name = flight.op.resource,
-                                    .task = flight.task,
-                                    .node_id = flight.node_id,
-                                    .call_id = state->next_call_id - 1,
-                                    .newest_ms = body->result.exec_ms});
+    if (mark.is_expected && flight.op.interval_ms == 0) {
+        success_note(apply, &flight, body->result.exec_ms);
     }
     result_trace(apply, &entry, &body->result, flight.task, mark.is_expected);
     mu_runner_end(apply, flight.action, mark.is_expected);
@@ -373,7 +389,8 @@ mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
     if (flight.op.interval_ms > 0) {
         row_write(apply, entry_make(&flight, &nothing), MU_SLOT_RECURRING);
     }
-    mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = op_id;
+    *mu_apply_add(apply, MU_OUTCOME_CANCEL) =
+        (struct mu_outcome){.type = MU_OUTCOME_CANCEL, .op_id = op_id, .node_id = flight.node_id};
 }
 
 void

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "replica/apply.h"
+#include "replica/apply_link.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
 
@@ -54,7 +54,7 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
         const struct mu_body_node *listed = &view->nodelist[i];
         struct mu_state_node *known = mu_state_get_node(state, listed->id);
 
-        if (known && mu_apply_may_rename(state, listed->name)) {
+        if (known && mu_state_is_voter(known) && mu_apply_may_rename(state, listed->name)) {
             known->name = mu_state_text(state, listed->name);
         }
         if (listed->id != 0 && *listed->name && !known &&
@@ -196,7 +196,10 @@ members_replace(struct mu_apply *apply, const struct mu_body_view *view,
             .feature_level = from->feature_level,
             .processors = from->processors,
             .has_promised = !is_new_epoch && old && old->has_promised &&
-                            old->incarnation == from->incarnation};
+                            old->incarnation == from->incarnation,
+            .kept_serial = old && old->incarnation == from->incarnation ? old->kept_serial : 0,
+            .links_due_ms =
+                old && old->links_due_ms != 0 ? state->time_ms + MU_REMOTES_HANG_MS : 0};
     }
     state->members = members;
     state->members_count = view->members_count;
@@ -210,6 +213,9 @@ others_doubt(struct mu_state *state)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
+        if (node->is_remote) {
+            continue;
+        }
         node->is_unheard = node->state == MU_NODE_STATE_LOST_GRACE;
         node->has_run |= node->is_unheard || node->state == MU_NODE_STATE_PENDING;
     }
@@ -258,7 +264,9 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
 {
     struct mu_state *state = apply->state;
     uint32_t level_before = mu_state_level(state);
+    uint64_t epoch_before = state->epoch;
     bool is_new_epoch = view->epoch != state->epoch;
+    bool was_quorate = state->is_quorate;
 
     state->position++;
     state->view = view->number;
@@ -296,6 +304,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         }
     }
     members_replace(apply, view, is_new_epoch);
+    mu_apply_remote_view(apply, view, epoch_before, was_quorate);
     if (view->is_cold) {
         mu_removed_expect(state);
     }

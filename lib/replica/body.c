@@ -146,6 +146,9 @@ void
 mu_body_promised(struct mu_archive *archive, struct mu_body_promised *body)
 {
     mu_archive_u64(archive, &body->epoch);
+    if (mu_archive_more(archive, body->kept_serial != 0)) {
+        mu_archive_u64(archive, &body->kept_serial);
+    }
 }
 
 void
@@ -156,9 +159,13 @@ mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body)
     mu_archive_u64(archive, &body->digest_position);
     mu_archive_u64(archive, &body->digest_high);
     mu_archive_u64(archive, &body->digest_low);
-    if (mu_archive_more(archive, body->has_zone)) {
-        body->has_zone = true;
+    if (mu_archive_more(archive, body->has_zone || body->position != 0)) {
+        body->has_zone |= archive->reader != NULL;
         mu_body_zone(archive, &body->zone);
+    }
+    if (mu_archive_more(archive, body->position != 0)) {
+        mu_archive_bool(archive, &body->has_zone);
+        mu_archive_u64(archive, &body->position);
     }
 }
 
@@ -253,6 +260,49 @@ mu_body_recurring(struct mu_archive *archive, struct mu_body_recurring *body)
     mu_archive_text(archive, &body->op.name);
     mu_archive_i64(archive, &body->op.interval_ms);
     result_visit(archive, &body->result);
+    if (mu_archive_more(archive, body->node_id != 0)) {
+        mu_archive_u32(archive, &body->node_id);
+    }
+}
+
+void
+mu_body_link_id(struct mu_archive *archive, struct mu_state_link *link)
+{
+    mu_archive_u64(archive, &link->epoch);
+    mu_archive_u64(archive, &link->op_id);
+}
+
+static void
+link_visit(struct mu_archive *archive, struct mu_body_link *entry)
+{
+    entry->news = (enum mu_link_news)mu_archive_enum(archive, entry->news, MU_LINK_NEWS_ARMED + 1);
+    mu_archive_u32(archive, &entry->node_id);
+    mu_body_link_id(archive, &entry->link);
+    if (entry->news == MU_LINK_NEWS_UP) {
+        mu_archive_text(archive, &entry->boot_id);
+        mu_archive_u64(archive, &entry->incarnation);
+        mu_body_link_id(archive, &entry->previous);
+        mu_archive_u64(archive, &entry->sequence);
+        mu_archive_u32(archive, &entry->processors);
+        mu_archive_text(archive, &entry->version);
+    }
+    if (entry->news == MU_LINK_NEWS_UP || entry->news == MU_LINK_NEWS_ARMED) {
+        mu_archive_i64(archive, &entry->watchdog_ms);
+    }
+    if (entry->news == MU_LINK_NEWS_DOWN) {
+        entry->cause = (enum mu_link_cause)mu_archive_enum(archive, entry->cause,
+                                                           MU_LINK_CAUSE_EXECUTOR + 1);
+        mu_archive_text(archive, &entry->reason);
+    }
+}
+
+void
+mu_body_links(struct mu_archive *archive, struct mu_body_links *body)
+{
+    uint32_t ignored;
+
+    MU_ARCHIVE_ROWS(archive, body->entries, body->entries_count, ignored, link_visit);
+    (void)ignored;
 }
 
 static const char *
@@ -291,6 +341,7 @@ mu_body_request_make(const struct mu_request *event, int64_t wall_ms)
         .is_all = event->is_all,
         .wall_ms = wall_ms,
         .delay_ms = event->delay_ms,
+        .remote_id = event->remote_id,
     };
 }
 
@@ -299,7 +350,7 @@ mu_body_request(struct mu_archive *archive, struct mu_body_request *body)
 {
     mu_archive_u64(archive, &body->request);
     body->type = (enum mu_request_type)mu_archive_enum(archive, body->type,
-                                                       MU_REQUEST_WITHDRAW + 1);
+                                                       MU_REQUEST_FENCE_RELEASE + 1);
     mu_archive_text(archive, &body->user);
     mu_archive_text(archive, &body->message);
     mu_archive_text(archive, &body->resource);
@@ -309,8 +360,11 @@ mu_body_request(struct mu_archive *archive, struct mu_body_request *body)
     mu_archive_bool(archive, &body->has_value);
     mu_archive_bool(archive, &body->is_all);
     mu_archive_i64(archive, &body->wall_ms);
-    if (mu_archive_more(archive, body->delay_ms > 0)) {
+    if (mu_archive_more(archive, body->delay_ms > 0 || body->remote_id != 0)) {
         mu_archive_i64(archive, &body->delay_ms);
+    }
+    if (mu_archive_more(archive, body->remote_id != 0)) {
+        mu_archive_u32(archive, &body->remote_id);
     }
 }
 

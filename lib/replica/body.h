@@ -102,6 +102,7 @@ struct mu_body_synced {
 
 struct mu_body_promised {
     uint64_t epoch;
+    uint64_t kept_serial; /* Of the state that the promise records; 0: no remote nodes. */
 };
 
 struct mu_body_tick {
@@ -112,6 +113,7 @@ struct mu_body_tick {
     uint64_t digest_low;
     bool has_zone; /* The cluster's time zone is another one from now on. */
     struct mu_zone zone;
+    uint64_t position; /* Of the sender's state when it read the time; 0: no lease needs it. */
 };
 
 struct mu_body_config {
@@ -156,6 +158,35 @@ struct mu_body_result {
 struct mu_body_recurring {
     struct mu_op op;
     struct mu_op_result result;
+    uint32_t node_id; /* The remote node that it ran on; 0: the sender. */
+};
+
+enum mu_link_news {
+    MU_LINK_NEWS_UP,    /* The node has accepted the link of a pending operation. */
+    MU_LINK_NEWS_DOWN,  /* The link that stands in the state has ended. */
+    MU_LINK_NEWS_LEAVE, /* The node's daemon asks to shut down. */
+    MU_LINK_NEWS_ARMED, /* 'watchdog_ms' has changed. */
+};
+
+/* Applying an entry twice is harmless. */
+struct mu_body_link {
+    enum mu_link_news news;
+    uint32_t node_id;
+    struct mu_state_link link;
+    const char *boot_id;           /* UP. */
+    uint64_t incarnation;          /* UP: of the node's daemon. */
+    struct mu_state_link previous; /* UP: the last link that gave that daemon an operation. */
+    uint64_t sequence;             /* UP: the highest that the daemon has received. */
+    uint32_t processors;           /* UP. */
+    const char *version;           /* UP. */
+    int64_t watchdog_ms;           /* UP, ARMED: the timeout of its watchdog; 0: not armed. */
+    enum mu_link_cause cause;      /* DOWN. */
+    const char *reason;            /* DOWN: the cause and the remedy, for users. */
+};
+
+struct mu_body_links { /* Empty: the sender is only alive. */
+    struct mu_body_link *entries;
+    uint32_t entries_count;
 };
 
 struct mu_body_request {
@@ -171,6 +202,7 @@ struct mu_body_request {
     bool is_all;
     int64_t wall_ms;
     int64_t delay_ms; /* ATTRIBUTE: it counts after that. */
+    uint32_t remote_id; /* The remote node that has sent it (MU_FEATURE_REMOTE); or 0. */
 };
 
 struct mu_body_jobs {
@@ -195,6 +227,7 @@ void mu_body_result(struct mu_archive *archive, struct mu_body_result *body);
 void mu_body_recurring(struct mu_archive *archive,
                        struct mu_body_recurring *body);
 void mu_body_request(struct mu_archive *archive, struct mu_body_request *body);
+void mu_body_links(struct mu_archive *archive, struct mu_body_links *body);
 void mu_body_jobs(struct mu_archive *archive, struct mu_body_jobs *body);
 
 /* Returns the message for the configuration that a client wants. */
@@ -206,6 +239,9 @@ mu_body_request_make(const struct mu_request *event, int64_t wall_ms);
 
 /* Visits digests of parts of the parameters; shared with the state. */
 void mu_body_parts(struct mu_archive *archive, struct mu_state_parts *parts);
+
+/* Visits the name of a link; shared with the state. */
+void mu_body_link_id(struct mu_archive *archive, struct mu_state_link *link);
 
 /* Visits a time zone; shared with the state. */
 void mu_body_zone(struct mu_archive *archive, struct mu_zone *zone);

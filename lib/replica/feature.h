@@ -54,6 +54,12 @@ enum {
     MU_FEATURE_ARRIVAL = 8,
     /* Batches of job entries are appended to a journal file, and a step can hold several. */
     MU_FEATURE_JOB_JOURNAL = 8,
+    /* The end of a run that was stored late keeps the time that its node reports. */
+    MU_FEATURE_JOB_END_TIME = 8,
+    /* The state has remote nodes, and connections and bundles are run. */
+    MU_FEATURE_REMOTE = 8,
+    /* With two voters, a state outranks a disk only by the epochs that it has promised. */
+    MU_FEATURE_PAIR_PROMISE = 8,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

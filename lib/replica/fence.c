@@ -11,6 +11,7 @@
 #include "model/device.h"
 #include "model/lease.h"
 #include "model/params.h"
+#include "replica/apply_link.h"
 #include "replica/fence_private.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -186,6 +187,14 @@ tries_max(const struct mu_state *state, const struct step *step,
     return tries < 1 ? 1 : tries > UINT32_MAX ? UINT32_MAX : (uint32_t)tries;
 }
 
+static bool
+is_remote(const struct mu_state *state, const struct mu_state_fence *fence)
+{
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+
+    return target && target->is_remote;
+}
+
 /* An active member that is not the target: first those that monitor the
  * device, each try on another one, and each round goes on where the last one
  * ended: only one of many may have a way to the device. The target itself only
@@ -207,7 +216,7 @@ executor_choose(const struct mu_state *state,
         return mu_fence_lease_choose_executor(state, fence, device, arena);
     }
     id = state->config->resources[device].id;
-    for (uint32_t i = 0; strcmp(fence->action, "on") == 0; i++) {
+    for (uint32_t i = 0; strcmp(fence->action, "on") == 0 && !is_remote(state, fence); i++) {
         if (i == state->members_count) {
             return 0;
         }
@@ -221,9 +230,9 @@ executor_choose(const struct mu_state *state,
     for (unsigned round = 0; round < 2; round++) {
         for (uint32_t i = 0; i < state->nodes_count; i++) {
             const struct mu_state_node *node = &state->nodes[i];
-            bool has_device = node_has_device(state, node->id, id);
 
-            if (!may_execute(state, fence, node) || has_device != (round == 0) ||
+            if (!may_execute(state, fence, node) ||
+                node_has_device(state, node->id, id) != (round == 0) ||
                 is_banned(state, device, node->id, arena)) {
                 continue;
             }
@@ -348,8 +357,10 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
     for (uint32_t i = 0; i < config->levels_count; i++) {
         most += 2 * config->levels[i].devices_count;
     }
-    steps.items = mu_arena_new(arena, struct step,
-                               most + config->resources_count + 1);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        most += config->resources[i].agent_class == MU_AGENT_FENCE;
+    }
+    steps.items = mu_arena_new(arena, struct step, most + 1);
     if (strcmp(fence->action, "on") == 0) {
         unfence_steps_make(state, target, arena, &steps);
         return steps;
@@ -594,6 +605,11 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
                    about.node, *fence->cause ? ": " : "",
                    mu_phrase_translate(apply->scratch, fence->cause));
     attempt_begin(apply, fence);
+    if (target && target->is_remote && strcmp(fence->action, "on") != 0) {
+        target->remote.is_condemned =
+            target->executor_id != 0 || mu_state_get_attribute(target, "terminate");
+        mu_apply_link_cut(apply, target);
+    }
     /* Whoever is about to be fenced takes no more part. */
     if (target && target->state != MU_NODE_STATE_UNCLEAN &&
         target->state != MU_NODE_STATE_DOWN &&
@@ -753,6 +769,7 @@ lease_end(struct mu_apply *apply, struct mu_state_fence *fence,
 {
     struct mu_state *state = apply->state;
     bool is_shooting = fence->state == MU_FENCE_RUNNING && !role->is_step;
+    uint64_t op_id = fence->op_id;
 
     fence->is_by_lease = true;
     fence->device = mu_state_text(state, role->device == MU_CONFIG_NONE
@@ -763,7 +780,8 @@ lease_end(struct mu_apply *apply, struct mu_state_fence *fence,
         fence->executor_id = apply->sender_id;
     }
     fence_end(apply, fence, true, "its lease has expired");
-    if (is_shooting) {
+    fence = mu_state_get_fence(state, op_id); /* The plan might have started another. */
+    if (is_shooting && fence) {
         fence->lease_due_ms = state->time_ms + OVERTAKEN_MS;
     }
 }
@@ -851,9 +869,12 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
         }
     }
     if (fence) {
+        uint64_t op_id = fence->op_id;
+
         fence_end(apply, fence, is_down, how);
+        fence = mu_state_get_fence(apply->state, op_id); /* As in lease_end(). */
     }
-    if (is_shooting) {
+    if (is_shooting && fence) {
         fence->due_ms = apply->state->time_ms + LATE_MS;
     }
 }
@@ -868,7 +889,7 @@ mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state_fenc
 
     return fence->state != MU_FENCE_RUNNING ||
            (mu_fence_describe(state, fence, arena, &attempt) && attempt.is_lease &&
-            (!attempt.is_sbd || mu_fence_lease_is_armed(state, fence->target_id, arena)));
+            (!attempt.is_sbd || mu_fence_lease_is_armed(state, fence->target_id)));
 }
 
 void
@@ -946,11 +967,34 @@ mu_fence_reassign(struct mu_apply *apply)
     }
 }
 
+/* A remote node has no guard to ask: the state itself knows when its lease has run out. */
+static void
+remote_lease_tick(struct mu_apply *apply, struct mu_state_fence *fence)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+    struct mu_fence_lease_role role;
+
+    if (!target || target->remote.lease_end_ms == 0 ||
+        target->remote.lease_end_ms > state->time_ms || !mu_remotes_is_decisive(state)) {
+        return;
+    }
+    role = mu_fence_find_lease_role(state, fence, apply->scratch);
+    if (role.is_sufficient) {
+        lease_end(apply, fence, &role);
+    } else if (role.is_step) {
+        attempt_pass(apply, fence);
+    }
+}
+
 void
 mu_fence_tick(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
 
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        remote_lease_tick(apply, &state->fences[i]);
+    }
     for (uint32_t i = 0; i < state->fences_count; i++) {
         struct mu_state_fence *fence = &state->fences[i];
 
@@ -1222,7 +1266,7 @@ mu_fence_ways(const struct mu_state *state, uint32_t target_id,
             .executor_id = executor_choose(state, &fence, step, arena),
             .is_lease = step->is_lease};
         if (step->is_lease) {
-            ways[i].is_started = mu_fence_lease_is_armed(state, target_id, arena);
+            ways[i].is_started = mu_fence_lease_is_armed(state, target_id);
             continue;
         }
         (void)mu_device_knows(arena, &device, target->name, &ways[i].port);

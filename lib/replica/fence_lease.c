@@ -20,17 +20,26 @@ enum {
 struct mu_lease_status
 mu_fence_lease_status(const struct mu_state_node *node)
 {
-    return mu_lease_read_status(&(struct mu_status_node){
-        .attributes = node->attributes, .attributes_count = node->attributes_count});
+    struct mu_lease_status status = mu_lease_read_status(&(struct mu_status_node){
+        .attributes = node->attributes,
+        .attributes_count = node->is_remote ? 0 : node->attributes_count});
+
+    /* A remote node can set its own attributes, so only its row counts. */
+    if (node->is_remote) {
+        status.state = node->remote.lease_wait_ms > 0 ? MU_LEASE_ARMED : MU_LEASE_UNARMED;
+        status.outage_ms = node->remote.lease_ms;
+        status.wait_ms = node->remote.lease_wait_ms;
+    }
+    return status;
 }
 
 static struct mu_lease_status
-status_of(const struct mu_state *state, uint32_t node_id, struct mu_arena *arena)
+status_of(const struct mu_state *state, uint32_t node_id)
 {
-    static const struct mu_status_node nobody;
-    const struct mu_status_node *node = mu_state_node_status(state, node_id, arena);
+    static const struct mu_state_node nobody;
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
-    return mu_lease_read_status(node ? node : &nobody);
+    return mu_fence_lease_status(node ? node : &nobody);
 }
 
 /* A guard that is unarmed can still prove an expiry; one without a lease cannot. */
@@ -107,7 +116,7 @@ mu_fence_lease_expiry_ms(const struct mu_state *state, uint32_t target_id, struc
 {
     const struct mu_lease_policy policy =
         mu_lease_read_policy(arena, state->config, state->wall_ms);
-    int64_t reported_ms = status_of(state, target_id, arena).wait_ms;
+    int64_t reported_ms = status_of(state, target_id).wait_ms;
 
     /* A voter waits for less than three times the outage; see mu_guard_wait_ms(). */
     return (reported_ms > 3 * policy.outage_ms ? reported_ms : 3 * policy.outage_ms) +
@@ -118,7 +127,7 @@ const char *
 mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
                              struct mu_arena *arena)
 {
-    const struct mu_lease_status status = status_of(state, target_id, arena);
+    const struct mu_lease_status status = status_of(state, target_id);
 
     /* Frozen: see base/phrase.h. */
     return status.state == MU_LEASE_UNARMED
@@ -128,9 +137,9 @@ mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
 }
 
 bool
-mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id, struct mu_arena *arena)
+mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id)
 {
-    enum mu_lease_state reported = status_of(state, target_id, arena).state;
+    enum mu_lease_state reported = status_of(state, target_id).state;
 
     return reported != MU_LEASE_UNKNOWN && reported != MU_LEASE_UNARMED;
 }
@@ -146,6 +155,11 @@ static uint32_t
 executor_find(const struct mu_state *state, const struct mu_state_fence *fence,
               struct mu_arena *arena, struct mu_fence_lease_role *ret_role)
 {
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+
+    if (target && target->is_remote) {
+        return 0; /* No guard knows its lease. */
+    }
     *ret_role = mu_fence_find_lease_role(state, fence, arena);
     if (ret_role->is_step) {
         return fence->executor_id;

@@ -48,8 +48,7 @@ const char *mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t 
                                          struct mu_arena *arena);
 
 /* Tells whether 'target_id' has reported that it is armed. */
-bool mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id,
-                             struct mu_arena *arena);
+bool mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id);
 
 /* Tells whether 'body' answers the standing request of 'fence', and comes from its executor. */
 bool mu_fence_lease_is_answer(const struct mu_state *state, const struct mu_state_fence *fence,

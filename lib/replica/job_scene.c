@@ -3,12 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/rule.h"
+#include "model/series_name.h"
+#include "replica/apply.h"
 #include "replica/feature.h"
 #include "replica/fence_lease.h"
 #include "replica/job_scene.h"
+#include "replica/remotes.h"
 #include "replica/safety.h"
 
 static const char queue_prefix[] = "job-queue-";
@@ -17,6 +21,9 @@ struct making {
     const struct mu_state *state;
     struct mu_arena *arena;
     struct mu_rule_input input;
+    /* Chains the plan's starts and stops by node. Positions are counted from 1. */
+    struct mu_map first_action; /* By node ID. */
+    uint32_t *next_action;      /* Parallel to the actions. */
 };
 
 struct names {
@@ -41,12 +48,104 @@ mu_job_scene_is_over(const struct mu_state *state, uint32_t node_id, uint64_t li
     return node->state == MU_NODE_STATE_UNCLEAN && !is_fenced;
 }
 
+bool
+mu_job_scene_is_host(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+
+    return node && node->remote.kind != MU_REMOTE_KIND_BUNDLE;
+}
+
+bool
+mu_job_scene_is_in_maintenance(const struct mu_state *state, const struct mu_state_node *node)
+{
+    struct mu_config_options options = {0};
+
+    if (state->config) {
+        mu_config_options_at(state->config, state->wall_ms, &options, NULL);
+    }
+    return options.maintenance_mode || mu_safety_is_said_of(state, node, "maintenance");
+}
+
+bool
+mu_job_scene_has_entry(const struct mu_state *state, enum mu_job_entry_type type, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < state->job_entries_count; i++) {
+        if (state->job_entries[i].type == type && state->job_entries[i].node_id == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_ahead(const struct mu_state_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE &&
+           (action->run == MU_RUN_WAITING || action->run == MU_RUN_RUNNING) &&
+           (action->task == MU_TASK_START || action->task == MU_TASK_STOP);
+}
+
+static void
+actions_chain(struct making *making)
+{
+    const struct mu_state *state = making->state;
+
+    mu_map_init(&making->first_action, making->arena);
+    making->next_action = mu_arena_new(making->arena, uint32_t, state->actions_count + 1);
+    for (uint32_t i = state->actions_count; i-- > 0;) {
+        if (is_ahead(&state->actions[i])) {
+            uint32_t *first = mu_map_at(&making->first_action, state->actions[i].node_id);
+
+            making->next_action[i] = *first;
+            *first = i + 1;
+        }
+    }
+}
+
+/* Whether the plan is about to stop a resource on a node. */
+static bool
+is_stop_ahead(const struct making *making, uint32_t node_id, const char *resource)
+{
+    for (uint32_t at = mu_map_find(&making->first_action, node_id); at > 0;
+         at = making->next_action[at - 1]) {
+        const struct mu_state_action *action = &making->state->actions[at - 1];
+
+        if (strcmp(action->op.resource, resource) == 0) {
+            return action->task == MU_TASK_STOP;
+        }
+    }
+    return false;
+}
+
+static const char *
+remote_obstacle(const struct making *making, const struct mu_state_node *node)
+{
+    const struct mu_config_node *configured = mu_remotes_find_config(making->state, node);
+
+    if (node->state == MU_NODE_STATE_LOST_GRACE) {
+        return "node is not connected";
+    }
+    if (node->state != MU_NODE_STATE_ACTIVE) {
+        return NULL;
+    }
+    if (!configured || is_stop_ahead(making, node->executor_id,
+                                     making->state->config->resources[configured->connection].id)) {
+        return "its connection is stopping";
+    }
+    return node->remote.lease_ms > 0 && node->remote.watchdog_ms == 0 ? "node is not armed" : NULL;
+}
+
 /* Why nothing is begun on a node. */
 static const char *
 node_obstacle(const struct making *making, const struct mu_state_node *node)
 {
     const struct mu_config *config = making->state->config;
+    const char *obstacle = node->is_remote ? remote_obstacle(making, node) : NULL;
 
+    if (obstacle) {
+        return obstacle;
+    }
     if (node->state == MU_NODE_STATE_LEAVING) {
         return "node is shutting down";
     }
@@ -63,7 +162,7 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
     if (mu_safety_is_said_of(making->state, node, "standby")) {
         return "node is in standby";
     }
-    if (mu_state_level(making->state) >= MU_FEATURE_LEASE &&
+    if (!node->is_remote && mu_state_level(making->state) >= MU_FEATURE_LEASE &&
         mu_fence_lease_status(node).state == MU_LEASE_LAPSED) {
         return "node has no lease";
     }
@@ -85,13 +184,18 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
 
 /* The CPUs of a node without a declaration; a part of a CPU counts as one. Negative: unknown. */
 static int32_t
-cpus_count(const struct mu_state *state, uint32_t node_id, const struct mu_load *load)
+cpus_count(const struct mu_state *state, const struct mu_state_node *node,
+           const struct mu_load *load)
 {
-    const struct mu_state_member *member = mu_state_find_member(state, node_id);
+    const struct mu_state_member *member;
 
     if (load && load->cpu_capacity_milli > 0) {
         return (load->cpu_capacity_milli - 1) / 1000 + 1;
     }
+    if (node->is_remote) {
+        return node->executor_id != 0 ? (int32_t)(node->remote.processors & INT32_MAX) : -1;
+    }
+    member = mu_state_find_member(state, node->id);
     return member ? (int32_t)member->processors : -1;
 }
 
@@ -107,7 +211,7 @@ mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *l
         (configured && mu_config_lookup(&configured->utilization, "cpu", &input, NULL))) {
         return 0;
     }
-    return (uint32_t)cpus_count(state, node->id, load);
+    return (uint32_t)cpus_count(state, node, load);
 }
 
 /* What a node has: as declared for services; otherwise its CPUs and memory as measured. */
@@ -122,7 +226,7 @@ rooms_make(const struct making *making, const struct mu_state_node *node,
     const struct mu_config_blocks none = {0};
     const struct mu_config_blocks *blocks = configured ? &configured->utilization : &none;
     MU_VEC(struct mu_job_room) rooms = {0};
-    int32_t cpus = cpus_count(making->state, node->id, to->load);
+    int32_t cpus = cpus_count(making->state, node, to->load);
     int32_t memory = to->load ? to->load->memory_total_mib : MU_LOAD_UNKNOWN;
 
     to->is_cpu_automatic = true;
@@ -175,23 +279,6 @@ service_book(const struct making *making, const struct mu_config_resource *resou
     }
 }
 
-/* What the plan is about to do with a resource on a node. */
-static enum mu_task
-task_ahead(const struct mu_state *state, uint32_t node_id, const char *resource)
-{
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        const struct mu_state_action *action = &state->actions[i];
-
-        if (action->kind == MU_ACTION_RESOURCE && action->node_id == node_id &&
-            (action->run == MU_RUN_WAITING || action->run == MU_RUN_RUNNING) &&
-            (action->task == MU_TASK_START || action->task == MU_TASK_STOP) &&
-            strcmp(action->op.resource, resource) == 0) {
-            return action->task;
-        }
-    }
-    return MU_TASK_MONITOR;
-}
-
 /* A resource, and the groups and clones that it belongs to, are active there. */
 static void
 service_name(const struct making *making, uint32_t primitive, struct names *names)
@@ -227,18 +314,18 @@ services_count(const struct making *making, const struct mu_state_node *node,
             continue;
         }
         service_book(making, &state->config->resources[primitive], to);
-        if (task_ahead(state, node->id, row->op.resource) != MU_TASK_STOP) {
+        if (!is_stop_ahead(making, node->id, row->op.resource)) {
             service_name(making, primitive, &names);
         }
     }
     to->resources = names.ids.items;
     to->resources_count = (uint32_t)names.ids.count;
-    for (uint32_t i = 0; state->config && i < state->actions_count; i++) {
-        const struct mu_state_action *action = &state->actions[i];
+    for (uint32_t at = mu_map_find(&making->first_action, node->id); state->config && at > 0;
+         at = making->next_action[at - 1]) {
+        const struct mu_state_action *action = &state->actions[at - 1];
         uint32_t primitive;
 
-        if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_START ||
-            action->node_id != node->id || action->run != MU_RUN_WAITING ||
+        if (action->task != MU_TASK_START || action->run != MU_RUN_WAITING ||
             mu_safety_hold(state, node, action->op.resource) == MU_HOLD_YES) {
             continue;
         }
@@ -311,10 +398,10 @@ is_part_of(const struct mu_config *config, uint32_t primitive, const char *id)
     return primitive != MU_CONFIG_NONE;
 }
 
-bool
-mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *run,
-                    const char *resource)
+static bool
+is_deserted(const struct making *making, const struct mu_job_run *run, const char *resource)
 {
+    const struct mu_state *state = making->state;
     const struct mu_state_node *node = mu_state_find_node(state, run->node_id);
     bool is_gone = false;
     const struct mu_state_node_history *history = mu_state_node_history(state, run->node_id);
@@ -333,8 +420,7 @@ mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *
             continue;
         }
         hold = mu_safety_hold(state, node, row->op.resource);
-        if (hold == MU_HOLD_NO ||
-            task_ahead(state, node->id, row->op.resource) == MU_TASK_STOP) {
+        if (hold == MU_HOLD_NO || is_stop_ahead(making, node->id, row->op.resource)) {
             is_gone = true;
         } else if (hold == MU_HOLD_YES) {
             return false;
@@ -343,29 +429,55 @@ mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *
     return is_gone;
 }
 
+uint32_t
+mu_job_scene_review(const struct mu_state *state, struct mu_arena *arena,
+                    struct mu_job_entry *entries, uint32_t max)
+{
+    struct making making = {.state = state, .arena = arena};
+    uint32_t count = 0;
+
+    actions_chain(&making);
+    for (uint32_t i = 0; i < state->jobs.runs_count && count < max; i++) {
+        const struct mu_job_run *run = &state->jobs.runs[i];
+        const struct mu_job *job = mu_job_table_find(&state->jobs, run->job);
+        bool is_said = false;
+
+        if (!mu_job_scene_is_over(state, run->node_id, run->life)) {
+            if (run->stop == MU_JOB_STOP_NONE && job && is_deserted(&making, run, job->resource)) {
+                entries[count++] = (struct mu_job_entry){.type = MU_JOB_ENTRY_STOP,
+                                                         .number = run->number,
+                                                         .stop = MU_JOB_STOP_ROOM};
+            }
+            continue;
+        }
+        for (uint32_t k = 0; k < count; k++) {
+            is_said |= entries[k].type == MU_JOB_ENTRY_LOST &&
+                       entries[k].node_id == run->node_id &&
+                       entries[k].life == run->life;
+        }
+        if (!is_said) {
+            entries[count++] = (struct mu_job_entry){.type = MU_JOB_ENTRY_LOST,
+                                                     .node_id = run->node_id,
+                                                     .life = run->life};
+        }
+    }
+    return count;
+}
+
 bool
 mu_job_scene_has_schedule(const struct mu_state *state, const char *name)
 {
-    char resource[MU_NAME_SIZE_MAX];
-    size_t length = strcspn(name, "@");
-    bool has_node = !name[length];
+    const struct mu_series_name parts = mu_series_name_split(name);
 
-    for (uint32_t i = 0; !has_node && i < state->nodes_count; i++) {
-        has_node = strcmp(state->nodes[i].name, name + length + 1) == 0;
-    }
-    return has_node &&
-           mu_text_format(resource, sizeof(resource), "%.*s", (int)length, name) &&
-           mu_config_find_resource(state->config, resource) != MU_CONFIG_NONE;
+    return (!parts.node || mu_state_find_node_by_name(state, parts.node)) &&
+           mu_config_find_resource(state->config, parts.resource) != MU_CONFIG_NONE;
 }
 
 /* A job with where=best names no resource, and can run without its schedule. */
 static bool
 is_bound_to_schedule(const struct mu_job *job)
 {
-    size_t length = strcspn(job->series, "@");
-
-    return length > 0 && strncmp(job->resource, job->series, length) == 0 &&
-           !job->resource[length];
+    return *job->resource && strcmp(job->resource, mu_series_name_split(job->series).resource) == 0;
 }
 
 bool
@@ -384,19 +496,39 @@ mu_job_scene_find_orphan(const struct mu_state *state, struct mu_job_entry *ret_
     return false;
 }
 
-static const char *
-scene_obstacle(const struct mu_state *state, const struct mu_config_options *options)
+const char *
+mu_job_scene_why_unstored(const struct mu_state *state, struct mu_arena *arena)
 {
-    if (!state->config) {
-        return "the cluster has no configuration yet";
-    }
     if (!state->is_quorate) {
         return "the partition has no quorum";
     }
-    if (!state->is_complete) {
-        return "too few nodes have stored the new membership on disk";
+    if (state->is_complete ? !mu_apply_is_fencing_only(state) : mu_apply_may_complete(state)) {
+        return state->is_complete ? NULL : "too few nodes have stored the new membership on disk";
     }
-    return options->maintenance_mode ? "the cluster is in maintenance" : NULL;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (mu_state_is_voter(node) && node->state != MU_NODE_STATE_DOWN &&
+            !mu_state_find_member(state, node->id)) {
+            return mu_text_make(arena,
+                                "node \"%s\" has not been fenced; fix its fencing, or power it off "
+                                "and run \"muster node clearstate %s\"",
+                                node->name, node->name);
+        }
+    }
+    return "musterd runs on too few nodes; run \"muster cluster start\" on more of them, or "
+           "\"muster cluster force-start\" if the others stay off";
+}
+
+static const char *
+scene_obstacle(const struct making *making, const struct mu_config_options *options)
+{
+    const char *why = mu_job_scene_why_unstored(making->state, making->arena);
+
+    if (!making->state->config) {
+        return "the cluster has no configuration yet";
+    }
+    return !why && options->maintenance_mode ? "the cluster is in maintenance" : why;
 }
 
 static int
@@ -406,11 +538,29 @@ node_cmp(const void *a, const void *b)
                   ((const struct mu_job_node *)b)->name);
 }
 
+/* Reading the histories of all nodes is the largest cost of a scene, and mostly of no use. */
+static bool
+do_services_matter(const struct mu_state *state)
+{
+    for (uint32_t i = 0; state->config && i < state->config->resources_count; i++) {
+        if (state->config->resources[i].utilization.count > 0) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < state->jobs.jobs_count; i++) {
+        if (state->jobs.jobs[i].ended_ms == 0 && *state->jobs.jobs[i].resource) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct mu_job_scene
 mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, int64_t wall_ms,
                   struct mu_arena *arena)
 {
-    const struct making making = {state, arena, {.now_ms = wall_ms}};
+    struct making making = {.state = state, .arena = arena, .input.now_ms = wall_ms};
+    bool has_services = do_services_matter(state);
     struct mu_job_scene scene = {.jobs = &state->jobs, .wall_ms = wall_ms};
     struct mu_config_options options = {0};
 
@@ -423,11 +573,15 @@ mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, in
     scene.memo = mu_arena_new(arena, struct mu_job_memo, 1);
     scene.memo->arena = arena;
     scene.nodes = mu_arena_new(arena, struct mu_job_node, state->nodes_count + 1);
-    scene.nodes_count = state->nodes_count;
+    actions_chain(&making);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        struct mu_job_node *to = &scene.nodes[i];
+        struct mu_job_node *to = &scene.nodes[scene.nodes_count];
 
+        if (!mu_job_scene_is_host(state, node->id)) {
+            continue;
+        }
+        scene.nodes_count++;
         to->id = node->id;
         to->name = node->name;
         to->life = mu_job_life(node->boot_id);
@@ -437,11 +591,13 @@ mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, in
                          (node->state == MU_NODE_STATE_ACTIVE &&
                           mu_safety_is_said_of(state, node, "standby"));
         rooms_make(&making, node, to);
-        services_count(&making, node, to);
+        if (has_services) {
+            services_count(&making, node, to);
+        }
     }
     qsort(scene.nodes, scene.nodes_count, sizeof(*scene.nodes), node_cmp);
     queues_make(&making, &scene);
-    scene.obstacle = scene_obstacle(state, &options);
+    scene.obstacle = scene_obstacle(&making, &options);
     return scene;
 }
 

@@ -18,14 +18,27 @@ struct mu_job_scene mu_job_scene_make(const struct mu_state *state, const struct
 /* Returns the capacity "cpu" that 'load' gives its node; 0 if it is declared or unknown. */
 uint32_t mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *load);
 
+/* Returns why the job table cannot change, with the remedy; null if it can. */
+const char *mu_job_scene_why_unstored(const struct mu_state *state, struct mu_arena *arena);
+
+/* Tells whether a node runs jobs and is measured. A bundle's node is only part of its host. */
+bool mu_job_scene_is_host(const struct mu_state *state, uint32_t node_id);
+
+/* Tells whether the node or the whole cluster is in maintenance. */
+bool mu_job_scene_is_in_maintenance(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Tells whether an entry of 'type' about a node waits to be stored. */
+bool mu_job_scene_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
+                            uint32_t node_id);
+
 /* Tells whether nothing can run any more of what was begun on the node with 'node_id'
  * in its life 'life': it was fenced, has booted anew, or has left in order. */
 bool mu_job_scene_is_over(const struct mu_state *state, uint32_t node_id, uint64_t life);
 
-/* Tells whether 'resource', with which a run is to be, has been stopped on its node, or
- * is about to be. */
-bool mu_job_scene_is_deserted(const struct mu_state *state, const struct mu_job_run *run,
-                         const char *resource);
+/* Writes at most 'max' entries, and no more than there are runs: LOST for the lives that are over,
+ * and STOP for the runs whose resource has left their node or is about to. Returns how many. */
+uint32_t mu_job_scene_review(const struct mu_state *state, struct mu_arena *arena,
+                             struct mu_job_entry *entries, uint32_t max);
 
 /* Tells whether the schedule is configured that submits jobs by this name: its own, or for
  * a clone RESOURCE@NODE. There must be a configuration. */

@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/series_name.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
 
@@ -28,23 +29,16 @@ struct review {
     int64_t next_change_ms;
 };
 
-static const char *
-resource_of(const char *series, struct mu_arena *arena)
-{
-    return mu_text_make(arena, "%.*s", (int)strcspn(series, "@"), series);
-}
-
 bool
-mu_job_trouble_is_superseded(const struct mu_state *state, const char *series,
-                             struct mu_arena *arena)
+mu_job_trouble_is_superseded(const struct mu_state *state, const char *series)
 {
     const struct mu_config *config = state->config;
-    uint32_t resource =
-        config ? mu_config_find_resource(config, resource_of(series, arena)) : MU_CONFIG_NONE;
+    const struct mu_series_name name = mu_series_name_split(series);
+    uint32_t resource = config ? mu_config_find_resource(config, name.resource) : MU_CONFIG_NONE;
 
     return resource != MU_CONFIG_NONE &&
            (config->resources[mu_config_outermost(config, resource)].kind == MU_RESOURCE_CLONE) !=
-               (strchr(series, '@') != NULL);
+               (name.node != NULL);
 }
 
 static const char *
@@ -191,17 +185,17 @@ mu_job_trouble_list_schedules(const struct mu_state *state, int64_t wall_ms,
     oldest = index_open_jobs(jobs, arena);
     for (uint32_t i = 0; i < jobs->series_count; i++) {
         const struct mu_job_series *series = &jobs->series[i];
-        const char *node = strchr(series->name, '@');
+        const struct mu_series_name name = mu_series_name_split(series->name);
         struct mu_schedule_health *health = &items[count];
 
         if (!mu_job_scene_has_schedule(state, series->name) ||
-            mu_job_trouble_is_superseded(state, series->name, arena)) {
+            mu_job_trouble_is_superseded(state, series->name)) {
             continue;
         }
         count++;
         health->series = series;
-        health->resource = resource_of(series->name, arena);
-        health->node = node ? node + 1 : NULL;
+        health->resource = mu_arena_strdup(arena, name.resource);
+        health->node = name.node;
         health->is_enabled = is_enabled(&review, health);
         if (health->is_enabled && state->is_quorate) {
             find_overdue(&review, oldest[i], health);
@@ -276,5 +270,7 @@ mu_job_trouble_describe(const struct mu_state *state, const struct mu_job *job,
     return (struct mu_job_failure){
         .text = mu_text_clean(arena, text.data, MU_TEXT_LINE),
         .node = node ? node->name : NULL,
-        .resource = *job->series ? resource_of(job->series, arena) : NULL};
+        .resource = *job->series
+                        ? mu_arena_strdup(arena, mu_series_name_split(job->series).resource)
+                        : NULL};
 }

@@ -33,8 +33,7 @@ struct mu_schedule_healths mu_job_trouble_list_schedules(const struct mu_state *
 
 /* Tells whether the schedule of 'series' now submits under another name, because it has become
  * a clone or has ceased to be one. */
-bool mu_job_trouble_is_superseded(const struct mu_state *state, const char *series,
-                                  struct mu_arena *arena);
+bool mu_job_trouble_is_superseded(const struct mu_state *state, const char *series);
 
 /* Tells whether 'job' has finished without success, other than by a user's cancellation. */
 bool mu_job_trouble_has_failed(const struct mu_job *job);

@@ -6,6 +6,7 @@
 #include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/remotes.h"
 #include "replica/safety.h"
 #include "sched/sched.h"
 
@@ -17,8 +18,11 @@ enum { LATE_COUNT_MAX = 4 };
 /* What a row needs on disk beside its texts. */
 enum { ROW_SIZE = 5 * sizeof(uint64_t) };
 
+/* Two thirds of the room beside a promise; see node/storage.c. */
+enum { RESERVE_SIZE_MAX = 16 << 10 };
+
 struct mu_removed
-mu_removed_list(struct mu_arena *arena, const struct mu_config *config)
+mu_removed_list(struct mu_arena *arena, const struct mu_config *config, bool has_implied)
 {
     struct mu_removed list = {NULL, 0};
 
@@ -32,7 +36,7 @@ mu_removed_list(struct mu_arena *arena, const struct mu_config *config)
         const char *provider = resource->provider ? resource->provider : "";
 
         if (resource->kind != MU_RESOURCE_PRIMITIVE ||
-            resource->agent_class == MU_AGENT_FENCE) {
+            resource->agent_class == MU_AGENT_FENCE || (resource->is_implied && !has_implied)) {
             continue;
         }
         list.items[list.count++] = (struct mu_state_removed){
@@ -151,6 +155,7 @@ origin_plan(struct origin *origin, const struct mu_state *state)
         .nodes = mu_arena_copy(&origin->arena, state->nodes,
                                state->nodes_count * sizeof(*state->nodes)),
         .nodes_count = state->nodes_count,
+        .remotes_count = state->remotes_count,
         .is_quorate = true};
     const struct mu_snapshot *snapshot;
 
@@ -170,6 +175,10 @@ is_undiscovered(struct origin *origin, const struct mu_state *state,
 {
     uint32_t primitive = origin_find(origin, state, resource);
 
+    if (primitive != MU_CONFIG_NONE &&
+        !mu_safety_may_probe(state, origin->config, primitive, node)) {
+        return true;
+    }
     if (primitive == MU_CONFIG_NONE ||
         mu_safety_is_probed_everywhere(origin->config, primitive)) {
         return false;
@@ -255,10 +264,23 @@ expect(struct origin *origin, struct mu_state *state,
     }
 }
 
-/* What is recorded of it goes when it is stopped. */
+bool
+mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed)
+{
+    return mu_remotes_is_connection(
+        state, &(struct mu_agent_spec){.provider = removed->provider, .type = removed->type});
+}
+
+/* What is recorded of it goes when it is stopped. A connection stands for its node. */
 static bool
 is_left(const struct mu_state *state, const struct mu_state_removed *removed)
 {
+    if (mu_removed_is_connection(state, removed)) {
+        const struct mu_state_node *node =
+            mu_state_find_node(state, mu_state_remote_id(removed->resource));
+
+        return node && node->is_remote && node->state != MU_NODE_STATE_DOWN;
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_history row = key_of(removed, &state->nodes[i]);
 
@@ -383,6 +405,72 @@ mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
     }
 }
 
+static size_t
+row_size(const struct mu_state_removed *row)
+{
+    return ROW_SIZE + strlen(row->resource) + strlen(row->class_name) + strlen(row->provider) +
+           strlen(row->type);
+}
+
+static size_t
+left_size(const struct mu_state *state)
+{
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        size += is_left(state, &state->removed[i]) ? row_size(&state->removed[i]) : 0;
+    }
+    return size;
+}
+
+size_t
+mu_removed_reserve(const struct mu_state *state)
+{
+    size_t size = state->remotes_count > 0 ? left_size(state) : 0;
+
+    return size < RESERVE_SIZE_MAX ? size : RESERVE_SIZE_MAX;
+}
+
+bool
+mu_removed_check_config(const struct mu_state *state, const struct mu_config *config,
+                        struct mu_errbuf *err)
+{
+    uint32_t nodes = 0;
+    size_t size = 0;
+
+    if (state->remotes_count == 0 || !state->config) {
+        return true;
+    }
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        const struct mu_config_resource *resource = &state->config->resources[i];
+        const struct mu_state_removed row = {
+            .resource = resource->id,
+            .class_name = resource->class_name,
+            .provider = resource->provider ? resource->provider : "",
+            .type = resource->type};
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
+            mu_config_find_resource(config, resource->id) != MU_CONFIG_NONE) {
+            continue;
+        }
+        if (!mu_removed_is_connection(state, &row)) {
+            size += row_size(&row);
+        } else if (is_left(state, &row)) {
+            size += row_size(&row);
+            nodes++;
+        }
+    }
+    if (nodes == 0 || size + left_size(state) <= RESERVE_SIZE_MAX) {
+        return true;
+    }
+    mu_errbuf_set(err,
+                  "cannot remove so many resources together with remote, guest or bundle nodes "
+                  "that are not down (%u): a restart of the cluster could lose track of them; "
+                  "stop their connections, guests or bundles first, or remove fewer at a time",
+                  nodes);
+    return false;
+}
+
 struct mu_removed
 mu_removed_left(struct mu_arena *arena, const struct mu_state *state,
                 size_t size_max)
@@ -396,8 +484,7 @@ mu_removed_left(struct mu_arena *arena, const struct mu_state *state,
         const struct mu_state_removed *one = &state->removed[i];
 
         if (is_left(state, one)) {
-            size += ROW_SIZE + strlen(one->resource) + strlen(one->class_name) +
-                    strlen(one->provider) + strlen(one->type);
+            size += row_size(one);
             list.items[list.count++] = *one;
         }
     }
@@ -429,7 +516,7 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
             continue;
         }
         config = mu_earlier_read(scratch, state, newer - 1, &budget);
-        former = mu_removed_list(scratch, config);
+        former = mu_removed_list(scratch, config, true);
         sum.items = mu_arena_new(scratch, struct mu_state_removed,
                                  (size_t)list.count + former.count + 1);
         sum.count = list.count;
@@ -456,7 +543,9 @@ mu_removed_expect(struct mu_state *state)
     origin_init(&origin, state);
     origin.is_cold = true;
     for (uint32_t i = 0; i < state->removed_count; i++) {
-        expect(&origin, state, &state->removed[i]);
+        if (!mu_removed_is_connection(state, &state->removed[i])) {
+            expect(&origin, state, &state->removed[i]);
+        }
     }
     mu_arena_done(&origin.arena);
 }

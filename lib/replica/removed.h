@@ -11,7 +11,8 @@
  * die before it is stopped, only their disks know of it: the list of what is
  * not stopped yet is written beside the promise (storage.c), and the log of
  * revisions knows what went with the newest configurations, should that have
- * come too late.
+ * come too late. A connection stays in the list until its node is down, so that a cold
+ * start still knows the node (apply_remote.c).
  *
  * It decides nothing about stopping: that is the scheduler's business. */
 
@@ -22,9 +23,10 @@ struct mu_removed {
     uint32_t count;
 };
 
-/* Copies the primitives of 'config' (null: none) to 'arena'. */
-struct mu_removed mu_removed_list(struct mu_arena *arena,
-                                  const struct mu_config *config);
+/* Copies the primitives of 'config' (null: none) to 'arena'. The implied ones, which release
+ * 0.2 does not know, are copied only with 'has_implied'. */
+struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config *config,
+                                  bool has_implied);
 
 /* Of 'former', the primitives of the configuration before, takes up what that
  * of 'state' does not name. */
@@ -37,9 +39,22 @@ struct mu_removed mu_removed_left(struct mu_arena *arena,
                                   const struct mu_state *state,
                                   size_t size_max);
 
+/* Returns how many bytes on disk the list of 'state' needs before anything else gets room: a
+ * remote node that a cold start has forgotten is never fenced. */
+size_t mu_removed_reserve(const struct mu_state *state);
+
+/* Tells whether all that 'config' removes together with remote nodes that are not down fits into
+ * that room; if not, 'err' says so. */
+bool mu_removed_check_config(const struct mu_state *state, const struct mu_config *config,
+                             struct mu_errbuf *err);
+
 /* A cluster begins again with 'state', which was read from a disk: completes
  * its list from the log of revisions. */
 void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
+
+/* Tells whether 'removed' was the connection of a remote, guest or bundle node. */
+bool mu_removed_is_connection(const struct mu_state *state,
+                              const struct mu_state_removed *removed);
 
 /* Its first view is known: what is in the list is looked for everywhere. */
 void mu_removed_expect(struct mu_state *state);

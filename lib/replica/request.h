@@ -27,6 +27,8 @@ enum mu_request_type {
                                   go on without them. */
     MU_REQUEST_WITHDRAW,       /* A daemon withdraws its proposal, which has timed
                                   out; never from a client. */
+    MU_REQUEST_FENCE_RELEASE,  /* End the fencing pause for the remote nodes that are
+                                  unreachable now. */
 };
 
 /* Name of a CLEANUP that is about past fencings instead of resources. */
@@ -43,7 +45,8 @@ struct mu_request {
     struct mu_span xml;     /* CONFIG: a <configuration> element. */
     const char *base_revision; /* CONFIG: refuse unless this is current; or
                                null. */
-    const char *resource;   /* CLEANUP (null: all), FAIL. */
+    const char *resource;   /* CLEANUP (null: all), FAIL. NODE_REPLY: the remote node that
+                               replies; null: the sender does. */
     const char *node;       /* Name; null: all where that makes sense. */
     const char *name;       /* ATTRIBUTE: attribute; TICKET: ticket; FENCE:
                                action (null: as configured); CLEANUP: see
@@ -52,6 +55,7 @@ struct mu_request {
     bool is_all;            /* CLEANUP: also forget successes (refresh). */
     int64_t delay_ms;       /* ATTRIBUTE: count together with what other nodes
                                say within this time; 0: at once. */
+    uint32_t remote_id;     /* The remote node that the client is on; or 0. */
 };
 
 #endif /* MU_REPLICA_REQUEST_H */

@@ -5,6 +5,7 @@
 
 #include "base/panic.h"
 #include "model/failcount.h"
+#include "replica/apply_link.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
@@ -18,6 +19,9 @@ static const int64_t FRESH_MS = 3000;
 
 /* How long a run of a monitor may hold up what comes next. */
 static const int64_t YIELD_MS = 10000;
+
+/* How long a start on a remote node waits for a member's disk. */
+static const int64_t KEPT_MS = 5000;
 
 enum limit {
     LIMIT_NONE, /* It may go. */
@@ -114,6 +118,15 @@ gives_way(const struct mu_state *state, const struct mu_pending_op *flight,
            strcmp(flight->op.resource, action->op.resource) == 0;
 }
 
+/* Tells whether a pending operation is on a remote node without a link. */
+static bool
+is_suspended(const struct mu_state *state, uint32_t index)
+{
+    const struct mu_pending_op *flight = &state->pending_ops[index];
+
+    return flight->sequence != 0 && !mu_state_find_executor(state, flight->node_id);
+}
+
 /* A limit that somebody has set counts an operation for as long as it runs. The
  * one that holds by itself only keeps bursts off the processors: what has been
  * under way for a while waits for something else, and must not make the
@@ -122,19 +135,19 @@ static struct load
 load_measure(const struct mu_state *state, const struct mu_state_action *action,
              const struct mu_config_options *options)
 {
+    const struct mu_state_node *node = mu_state_find_node(state, action->node_id);
+    const struct mu_pending_op *flight = NULL;
     struct load load = {0};
 
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        const struct mu_pending_op *flight = &state->pending_ops[i];
-        bool is_fresh =
-            released_ms(state, flight) + FRESH_MS > state->time_ms;
+    for (uint32_t i = 0; options->batch_limit > 0 && i < state->pending_ops_count; i++) {
+        load.in_batch += state->pending_ops[i].remote_id == 0 && !is_suspended(state, i);
+    }
+    while (node && (flight = mu_state_next_pending_op(state, node, flight))) {
+        bool is_fresh = released_ms(state, flight) + FRESH_MS > state->time_ms;
 
-        load.in_batch++;
-        if (flight->node_id == action->node_id) {
-            load.on_node += is_fresh || options->node_action_limit > 0 ? 1 : 0;
-            load.is_busy |= strcmp(flight->op.resource, action->op.resource) == 0 &&
-                            !gives_way(state, flight, action);
-        }
+        load.on_node += flight->remote_id == 0 && (is_fresh || options->node_action_limit > 0);
+        load.is_busy |= strcmp(flight->op.resource, action->op.resource) == 0 &&
+                        !gives_way(state, flight, action);
     }
     return load;
 }
@@ -149,8 +162,8 @@ has_moves(const struct mu_state *state, const char *name, int32_t limit)
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *flight = &state->pending_ops[i];
 
-        count += (flight->task == MU_TASK_MIGRATE_TO ||
-                  flight->task == MU_TASK_MIGRATE_FROM) &&
+        count += flight->remote_id == 0 &&
+                 (flight->task == MU_TASK_MIGRATE_TO || flight->task == MU_TASK_MIGRATE_FROM) &&
                  (strcmp(flight->migrate_source, name) == 0 ||
                   strcmp(flight->migrate_target, name) == 0);
     }
@@ -165,6 +178,51 @@ has_moves(const struct mu_state *state, const char *name, int32_t limit)
     return count >= limit;
 }
 
+/* A cold start takes a remote node for empty if the disk says that it was down. So it gets
+ * work only when no disk says so any more; see node/storage.c. */
+static bool
+awaits_disks(const struct mu_state *state, const struct mu_state_node *node)
+{
+    if (node->executor_id == 0 || state->time_ms - node->remote.failed_ms >= KEPT_MS ||
+        !mu_apply_may_complete(state)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        if (state->members[i].kept_serial < node->remote.kept_serial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Tells whether 'action' on 'node' would bring a resource to a node that awaits disks. */
+static bool
+brings_early(const struct mu_state *state, const struct mu_state_action *action,
+             const struct mu_state_node *node)
+{
+    if (action->task == MU_TASK_MIGRATE_TO && state->remotes_count > 0) {
+        node = mu_state_find_node_by_name(state, mu_state_get_meta(action, "migrate_target"));
+    } else if (action->task != MU_TASK_START) {
+        return false;
+    }
+    return node && awaits_disks(state, node);
+}
+
+/* No limit of parallel work concerns a connection, but an attempt that failed is not
+ * repeated at once. */
+static enum limit
+connection_limit(const struct mu_state *state, const struct mu_state_action *action)
+{
+    static const struct mu_config_options none = {0};
+    const struct mu_state_node *node = mu_remotes_find_by_connection(state, action->op.resource);
+
+    return load_measure(state, action, &none).is_busy ||
+                   (node && node->remote.retry_ms != 0 &&
+                    (action->task == MU_TASK_START || action->task == MU_TASK_MIGRATE_TO))
+               ? LIMIT_BUSY
+               : LIMIT_NONE;
+}
+
 /* What holds an action back: too much at once, or another operation of the
  * same resource. */
 static enum limit
@@ -173,12 +231,19 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
     static const struct mu_config_options none = {0};
     const struct mu_config_options *options =
         state->config ? &state->config->options : &none;
-    uint32_t node_limit = 8;
+    const struct mu_state_node *node = mu_state_find_node(state, action->node_id);
+    uint32_t node_limit = node && node->is_remote ? 2 * node->remote.processors : 8;
     struct load load;
 
     if (action->kind != MU_ACTION_RESOURCE || action->task == MU_TASK_CANCEL ||
         action->task == MU_TASK_DELETE) {
         return LIMIT_NONE;
+    }
+    if (mu_remotes_is_connection(state, &action->agent)) {
+        return connection_limit(state, action);
+    }
+    if (brings_early(state, action, node)) {
+        return LIMIT_BUSY;
     }
     for (uint32_t i = 0; i < state->members_count; i++) {
         if (state->members[i].node_id == action->node_id) {
@@ -251,6 +316,7 @@ monitor_end(struct mu_state *state, const struct mu_state_action *cancel)
 static void
 action_done(struct mu_state *state, uint32_t index)
 {
+    state->done_count += state->actions[index].run != MU_RUN_DONE;
     state->actions[index].run = MU_RUN_DONE;
     for (uint32_t i = state->successors_start[index];
          i < state->successors_start[index + 1]; i++) {
@@ -270,16 +336,17 @@ static void
 way_clear(struct mu_apply *apply, const struct mu_state_action *action)
 {
     struct mu_state *state = apply->state;
-    uint32_t i = 0;
+    const struct mu_state_node *node = mu_state_find_node(state, action->node_id);
+    const struct mu_pending_op *flight = NULL;
 
-    while (i < state->pending_ops_count) {
-        uint32_t yielding = state->pending_ops[i].action;
+    while (node && (flight = mu_state_next_pending_op(state, node, flight))) {
+        uint32_t yielding = flight->action;
 
-        if (!gives_way(state, &state->pending_ops[i], action)) {
-            i++;
+        if (!gives_way(state, flight, action)) {
             continue;
         }
-        mu_apply_cut_short(apply, state->pending_ops[i].op_id); /* Removes it. */
+        mu_apply_cut_short(apply, flight->op_id); /* Removes it. */
+        flight = NULL;
         if (yielding != MU_PLAN_NONE) {
             action_done(state, yielding);
         }
@@ -335,6 +402,7 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     flight->released_wall_ms = state->wall_ms;
     flight->lock_ms = action->lock_ms;
     flight->action = index;
+    mu_apply_link_release(state, flight);
     outcome = mu_apply_add(apply, MU_OUTCOME_LAUNCH);
     outcome->op_id = action->op_id;
     outcome->node_id = action->node_id;
@@ -398,6 +466,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
                        about.op_name, action->op.resource, about.node,
                        err.text);
         action->run = MU_RUN_HELD;
+        state->held_count++;
         return;
     }
     if (action->task == MU_TASK_STOP || action->task == MU_TASK_MIGRATE_TO) {
@@ -459,7 +528,7 @@ release_node(struct mu_apply *apply, uint32_t index)
                action->task == MU_TASK_DELETE) {
         history_delete(apply, action);
         (void)mu_state_end_locks(state, action->node_id, action->op.resource);
-    } else if (action->task == MU_TASK_SHUTDOWN && node) {
+    } else if (action->task == MU_TASK_SHUTDOWN && node && mu_state_is_voter(node)) {
         struct mu_errbuf err;
 
         if (mu_runner_let_leave(apply, node, &err)) {
@@ -471,6 +540,7 @@ release_node(struct mu_apply *apply, uint32_t index)
                            "node \"%s\" cannot shut down yet: %s", node->name,
                            err.text);
             action->run = MU_RUN_HELD;
+            state->held_count++;
         }
         return;
     }
@@ -545,11 +615,45 @@ advance(struct mu_apply *apply)
     while (is_released) {
         is_released = false;
         for (uint32_t queue = 0; queue < state->ready_count; queue++) {
-            while (!state->is_plan_dropped && queue_release(apply, queue)) {
+            while (state->ready[queue].is_due && !state->is_plan_dropped &&
+                   queue_release(apply, queue)) {
                 is_released = true;
             }
         }
     }
+}
+
+static void
+queue_mark(struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+
+    if (node && (uint32_t)(node - state->nodes) < state->ready_count) {
+        state->ready[node - state->nodes].is_due = true;
+    }
+}
+
+/* Chooses the queues to visit after 'ended' (null: all). The end of an operation frees only its
+ * own remote node, unless a limit spans nodes; a TICK visits the others. */
+static void
+queues_mark(struct mu_state *state, const struct mu_state_action *ended)
+{
+    bool is_all = !ended || state->remotes_count == 0 || ended->task == MU_TASK_MIGRATE_FROM ||
+                  (state->config && state->config->options.batch_limit > 0);
+
+    for (uint32_t i = 0; i < state->ready_count; i++) {
+        state->ready[i].is_due = is_all || i + 1 == state->ready_count;
+    }
+    for (uint32_t i = 0; !is_all && i <= state->members_count; i++) {
+        queue_mark(state, i < state->members_count ? state->members[i].node_id : ended->node_id);
+    }
+}
+
+void
+mu_runner_advance(struct mu_apply *apply)
+{
+    queues_mark(apply->state, NULL);
+    advance(apply);
 }
 
 void
@@ -589,7 +693,8 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
                    "starting plan %llu with %u actions",
                    (unsigned long long)state->plan_number,
                    state->actions_count);
-    advance(apply);
+    mu_apply_remote_plan(apply);
+    mu_runner_advance(apply);
 }
 
 void
@@ -624,6 +729,7 @@ mu_runner_end(struct mu_apply *apply, uint32_t action, bool is_success)
         mu_runner_drop(apply);
         return;
     }
+    queues_mark(state, &state->actions[action]);
     action_done(state, action);
     advance(apply);
 }
@@ -653,7 +759,7 @@ mu_runner_tick(struct mu_apply *apply)
         }
         mu_apply_result(apply, &lost); /* Removes the flight. */
     }
-    advance(apply); /* Old flights do not count for the limits. */
+    mu_runner_advance(apply); /* Old flights do not count for the limits. */
 }
 
 int64_t
@@ -664,7 +770,7 @@ mu_runner_deadline(const struct mu_state *state)
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *flight = &state->pending_ops[i];
         const struct mu_state_node *node =
-            mu_state_find_node(state, flight->node_id);
+            flight->deadline_ms < deadline_ms ? mu_state_find_node(state, flight->node_id) : NULL;
         bool is_excused = node && node->state == MU_NODE_STATE_LOST_GRACE;
 
         if (!is_excused && flight->deadline_ms < deadline_ms) {
@@ -677,26 +783,41 @@ mu_runner_deadline(const struct mu_state *state)
 bool
 mu_runner_is_finished(const struct mu_state *state)
 {
-    if (state->is_plan_dropped) {
-        return false;
-    }
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        if (state->actions[i].run != MU_RUN_DONE) {
-            return false;
-        }
-    }
-    return true;
+    return !state->is_plan_dropped && state->done_count == state->actions_count;
 }
 
 bool
 mu_runner_is_held(const struct mu_state *state)
 {
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        if (state->actions[i].run == MU_RUN_HELD) {
-            return true;
+    return state->held_count > 0;
+}
+
+bool
+mu_runner_may_plan(const struct mu_state *state, const char *resource, enum mu_task task)
+{
+    bool is_planned = state->is_plan_dropped || state->plan_version != state->version;
+
+    for (uint32_t i = 0; !is_planned && i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+
+        is_planned = action->task == task && action->run != MU_RUN_DONE &&
+                     action->op.interval_ms == 0 && strcmp(action->op.resource, resource) == 0;
+    }
+    return is_planned;
+}
+
+void
+mu_runner_resume(struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_pending_op *flight = NULL;
+
+    while ((flight = mu_state_next_pending_op(state, node, flight))) {
+        int64_t deadline_ms = state->time_ms + flight->timeout_ms + slack_ms(state);
+
+        if (deadline_ms > flight->deadline_ms) {
+            mu_state_get_pending_op(state, flight->op_id)->deadline_ms = deadline_ms;
         }
     }
-    return false;
 }
 
 int64_t

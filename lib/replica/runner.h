@@ -30,6 +30,16 @@ void mu_runner_end(struct mu_apply *apply, uint32_t action, bool is_success);
 bool mu_runner_let_leave(struct mu_apply *apply, struct mu_state_node *node,
                          struct mu_errbuf *err);
 
+/* Releases what a limit has held back and holds back no more. */
+void mu_runner_advance(struct mu_apply *apply);
+
+/* A remote node is connected again: its pending operations get their full time anew. */
+void mu_runner_resume(struct mu_state *state, const struct mu_state_node *node);
+
+/* Tells whether the plan has 'task' for 'resource' and has not finished it, or is outdated.
+ * MU_TASK_MONITOR stands for a probe. */
+bool mu_runner_may_plan(const struct mu_state *state, const char *resource, enum mu_task task);
+
 /* Ends operations whose node owes a result for too long. */
 void mu_runner_tick(struct mu_apply *apply);
 

@@ -5,8 +5,21 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "model/config_bundle.h"
 #include "model/params.h"
 #include "replica/feature.h"
+#include "replica/remotes.h"
+
+enum { TARGETS_MAX = 4 };
+
+/* What is looked up once about a resource before every node is examined. */
+struct subject {
+    const char *resource; /* History id. */
+    uint32_t primitive;
+    bool is_probed_everywhere;
+    const char *targets[TARGETS_MAX]; /* Of its live migrations, by name. */
+    uint32_t targets_count;           /* More than fit: any node can be one. */
+};
 
 /* A live move brings a resource to a node before anything is done on that node.
  * However it ended, it may be there, until something later on the node itself
@@ -47,28 +60,168 @@ is_arriving(const struct mu_state *state, const struct mu_state_node *node,
     return false;
 }
 
-enum mu_hold
-mu_safety_hold(const struct mu_state *state, const struct mu_state_node *node,
-               const char *resource)
+static enum mu_hold
+hold_find(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
+          bool may_arrive)
 {
-    const struct mu_state_history key = {
-        .node_id = node->id, .op.resource = resource, .slot = MU_SLOT_LAST};
-    const struct mu_state_history *row =
-        mu_state_find_history(state, &key);
+    const struct mu_state_history *row = mu_evidence_find_last(state, node->id, resource);
+    const struct mu_pending_op *flight = NULL;
 
-    if (is_arriving(state, node, resource, row)) {
+    if (may_arrive && is_arriving(state, node, resource, row)) {
         return MU_HOLD_YES;
     }
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        const struct mu_pending_op *flight = &state->pending_ops[i];
-
-        if (flight->node_id == node->id &&
-            flight->task != MU_TASK_MONITOR &&
-            strcmp(flight->op.resource, resource) == 0) {
+    while ((flight = mu_state_next_pending_op(state, node, flight))) {
+        if (flight->task != MU_TASK_MONITOR && strcmp(flight->op.resource, resource) == 0) {
             return MU_HOLD_YES;
         }
     }
     return row ? mu_evidence_hold(state, row) : MU_HOLD_UNKNOWN;
+}
+
+enum mu_hold
+mu_safety_hold(const struct mu_state *state, const struct mu_state_node *node,
+               const char *resource)
+{
+    return hold_find(state, node, resource, true);
+}
+
+static void
+target_add(struct subject *subject, const char *name)
+{
+    if (subject->targets_count < TARGETS_MAX) {
+        subject->targets[subject->targets_count] = name;
+    }
+    subject->targets_count++;
+}
+
+static struct subject
+subject_make(const struct mu_state *state, const char *resource)
+{
+    struct subject subject = {.resource = resource,
+                              .primitive = mu_state_find_primitive(state->config, resource)};
+
+    subject.is_probed_everywhere = mu_safety_is_probed_everywhere(state->config, subject.primitive);
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *flight = &state->pending_ops[i];
+
+        if (flight->task == MU_TASK_MIGRATE_TO && strcmp(flight->op.resource, resource) == 0) {
+            target_add(&subject, flight->migrate_target);
+        }
+    }
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        const struct mu_state_node *target = mu_state_find_node(state, state->moves[i].target_id);
+
+        if (target && strcmp(state->moves[i].resource, resource) == 0) {
+            target_add(&subject, target->name);
+        }
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *row =
+            mu_evidence_find_last(state, state->nodes[i].id, resource);
+
+        if (row && strcmp(row->op.name, "migrate_to") == 0) {
+            target_add(&subject, row->migrate_target);
+        }
+    }
+    return subject;
+}
+
+/* As mu_safety_hold(), which would visit all other nodes. */
+static enum mu_hold
+subject_hold(const struct mu_state *state, const struct mu_state_node *node,
+             const struct subject *subject)
+{
+    bool may_arrive = subject->targets_count > TARGETS_MAX;
+
+    for (uint32_t i = 0; !may_arrive && i < subject->targets_count; i++) {
+        may_arrive = strcmp(subject->targets[i], node->name) == 0;
+    }
+    return hold_find(state, node, subject->resource, may_arrive);
+}
+
+/* Tells whether the kind of 'node' lets it run a primitive at all. */
+static bool
+may_host(const struct mu_config *config, uint32_t primitive, const struct mu_state_node *node)
+{
+    const struct mu_config_resource *resource = &config->resources[primitive];
+    uint32_t bundle = mu_config_bundle_of(config, primitive);
+
+    if (bundle != MU_CONFIG_NONE && mu_config_bundle_primitive(config, bundle) == primitive) {
+        uint32_t connection = node->remote.kind == MU_REMOTE_KIND_BUNDLE
+                                  ? mu_config_find_resource(config, node->name)
+                                  : MU_CONFIG_NONE;
+
+        return connection != MU_CONFIG_NONE && mu_config_bundle_of(config, connection) == bundle;
+    }
+    if (mu_state_is_voter(node)) {
+        return true;
+    }
+    if (resource->agent_class == MU_AGENT_FENCE || resource->remote_node != MU_CONFIG_NONE) {
+        return false;
+    }
+    /* The container of a bundle can run on a remote or guest node; that of a guest cannot. */
+    return node->remote.kind != MU_REMOTE_KIND_BUNDLE &&
+           (bundle != MU_CONFIG_NONE || resource->guest_node == MU_CONFIG_NONE);
+}
+
+bool
+mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config,
+                    uint32_t primitive, const struct mu_state_node *node)
+{
+    const struct mu_rule_input input = {.now_ms = state->wall_ms};
+    const struct mu_config_node *entry;
+    const char *value;
+    bool is_enabled;
+
+    if (!config || primitive == MU_CONFIG_NONE) {
+        return true;
+    }
+    if (mu_state_level(state) < MU_FEATURE_REMOTE) {
+        return !config->resources[primitive].is_implied; /* Release 0.2 does not know of it. */
+    }
+    if (config->resources[primitive].remote_node != MU_CONFIG_NONE ||
+        !may_host(config, primitive, node)) {
+        return false;
+    }
+    if (mu_state_is_voter(node)) {
+        return true;
+    }
+    entry = mu_config_find_node(config, node->name);
+    value = mu_state_get_attribute(node, "resource-discovery-enabled");
+    if (!value && entry) {
+        value = mu_config_lookup(&entry->attributes, "resource-discovery-enabled", &input, NULL);
+    }
+    return entry && entry->connection != MU_CONFIG_NONE &&
+           mu_config_bundle_of(config, primitive) == MU_CONFIG_NONE &&
+           (!value || mu_text_parse_bool(value, &is_enabled) < 0 || is_enabled);
+}
+
+static bool
+is_probed_on(const struct mu_state *state, const struct mu_state_node *node,
+             const struct subject *subject)
+{
+    return subject->is_probed_everywhere &&
+           mu_safety_may_probe(state, state->config, subject->primitive, node);
+}
+
+/* Tells whether a remote node that is not connected might run more than its record names. */
+static bool
+is_remote_unknown(const struct mu_state *state, const struct mu_state_node *node,
+                  uint32_t primitive)
+{
+    const struct mu_config *config = state->config;
+    bool needs_proof = node->state == MU_NODE_STATE_LOST_GRACE ||
+                       (config && config->options.fencing_enabled &&
+                        (node->state == MU_NODE_STATE_UNCLEAN || config->options.startup_fencing));
+
+    return (node->is_unheard || node->remote.is_unprobed) && needs_proof && config &&
+           (primitive == MU_CONFIG_NONE || may_host(config, primitive, node));
+}
+
+static bool
+is_disconnected(const struct mu_state_node *node)
+{
+    return node->is_remote && node->executor_id == 0;
 }
 
 static bool
@@ -152,12 +305,9 @@ may_be_promoted(const struct mu_state *state, uint32_t primitive,
             return true;
         }
     }
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        const struct mu_pending_op *flight = &state->pending_ops[i];
-
-        if (flight->task == MU_TASK_PROMOTE &&
-            flight->node_id == row->node_id &&
-            strcmp(flight->op.resource, row->op.resource) == 0) {
+    for (const struct mu_pending_op *flight = mu_state_next_pending_op(state, node, NULL); flight;
+         flight = mu_state_next_pending_op(state, node, flight)) {
+        if (flight->task == MU_TASK_PROMOTE && strcmp(flight->op.resource, row->op.resource) == 0) {
             return true;
         }
     }
@@ -249,13 +399,17 @@ mu_safety_is_probed_everywhere(const struct mu_config *config, uint32_t primitiv
  * that on record: what its daemon knew is gone, and no probe has ended. */
 static bool
 is_unseen(const struct mu_state *state, const struct mu_state_node *node,
-          uint32_t primitive)
+          const struct subject *subject)
 {
     const struct mu_config *config = state->config;
+    uint32_t primitive = subject->primitive;
 
-    if ((is_record_proof(state, node, primitive) &&
-         is_looked_for(state, node, config->resources[primitive].id)) ||
-        !mu_safety_is_probed_everywhere(config, primitive)) {
+    if (is_disconnected(node)) {
+        return is_remote_unknown(state, node, primitive);
+    }
+    if (!is_probed_on(state, node, subject) ||
+        (is_record_proof(state, node, primitive) &&
+         is_looked_for(state, node, config->resources[primitive].id))) {
         return false;
     }
     switch (node->state) {
@@ -303,8 +457,8 @@ static bool
 promote_is_safe(const struct mu_state *state,
                 const struct mu_state_action *action, struct mu_errbuf *err)
 {
-    uint32_t primitive =
-        mu_state_find_primitive(state->config, action->op.resource);
+    const struct subject subject = subject_make(state, action->op.resource);
+    uint32_t primitive = subject.primitive;
     int32_t left = promoted_max(state, primitive);
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
@@ -330,7 +484,7 @@ promote_is_safe(const struct mu_state *state,
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
 
-        if (node->id != action->node_id && is_unseen(state, node, primitive) &&
+        if (node->id != action->node_id && is_unseen(state, node, &subject) &&
             !has_promoted(state, node, primitive) && --left <= 0) {
             mu_errbuf_set(err,
                           "the resource has not been probed on node "
@@ -343,9 +497,10 @@ promote_is_safe(const struct mu_state *state,
 }
 
 static bool
-may_run_on_many(const struct mu_config *config, uint32_t primitive,
-                const char *resource)
+may_run_on_many(const struct mu_config *config, const struct subject *subject)
 {
+    uint32_t primitive = subject->primitive;
+    const char *resource = subject->resource;
     uint32_t at = primitive;
 
     if (!config || primitive == MU_CONFIG_NONE) {
@@ -355,8 +510,7 @@ may_run_on_many(const struct mu_config *config, uint32_t primitive,
         return false; /* A numbered instance is unique. */
     }
     while (at != MU_CONFIG_NONE) {
-        if (config->resources[at].kind == MU_RESOURCE_CLONE ||
-            config->resources[at].kind == MU_RESOURCE_BUNDLE) {
+        if (config->resources[at].kind == MU_RESOURCE_CLONE) {
             return true;
         }
         at = config->resources[at].parent;
@@ -364,23 +518,43 @@ may_run_on_many(const struct mu_config *config, uint32_t primitive,
     return false;
 }
 
+/* Only its executor starts anything on a remote node. So, unlike that of a lost voter, its
+ * record is complete unless it is marked otherwise. */
+static bool
+disconnected_objects(const struct mu_state *state, const struct mu_state_node *node,
+                     const struct subject *subject, struct mu_errbuf *err)
+{
+    bool is_written_off = node->state == MU_NODE_STATE_UNCLEAN && state->config &&
+                          !state->config->options.fencing_enabled;
+
+    if (is_remote_unknown(state, node, subject->primitive) ||
+        (!is_written_off && subject_hold(state, node, subject) == MU_HOLD_YES)) {
+        mu_errbuf_set(err,
+                      "the resource might be active on node \"%s\", which is not connected and "
+                      "has not been fenced",
+                      node->name);
+        return true;
+    }
+    return false;
+}
+
 /* Returns whether what is known of 'node' forbids the start. */
 static bool
 node_objects(const struct mu_state *state, const struct mu_state_node *node,
-             const struct mu_state_action *action, struct mu_errbuf *err)
+             const struct subject *subject, bool is_other, struct mu_errbuf *err)
 {
     const struct mu_config *config = state->config;
-    uint32_t primitive = mu_state_find_primitive(config, action->op.resource);
+    uint32_t primitive = subject->primitive;
     bool needs_fencing = !config || config->options.fencing_enabled;
-    enum mu_hold hold = mu_safety_hold(state, node, action->op.resource);
-    bool is_other = node->id != action->node_id;
+    enum mu_hold hold;
 
-    if (node->state == MU_NODE_STATE_DOWN) {
+    if (node->state == MU_NODE_STATE_DOWN || (is_other && may_run_on_many(config, subject))) {
         return false;
     }
-    if (is_other && may_run_on_many(config, primitive, action->op.resource)) {
-        return false;
+    if (is_disconnected(node)) {
+        return disconnected_objects(state, node, subject, err);
     }
+    hold = subject_hold(state, node, subject);
     if (node->state == MU_NODE_STATE_UNKNOWN) {
         if (needs_fencing && config && config->options.startup_fencing) {
             mu_errbuf_set(err, "the state of node \"%s\" is unknown",
@@ -411,7 +585,7 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
          !is_record_proof(state, node, primitive)) &&
         !mu_state_is_left_alone(node) &&
         (node->state != MU_NODE_STATE_PENDING || node->has_run) &&
-        mu_safety_is_probed_everywhere(config, primitive)) {
+        is_probed_on(state, node, subject)) {
         mu_errbuf_set(err, "the resource has not been probed on node \"%s\"",
                       node->name);
         return true;
@@ -423,23 +597,22 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
  * holds, or may hold unseen, counts. */
 static bool
 is_clone_full(const struct mu_state *state,
-              const struct mu_state_action *action, struct mu_errbuf *err)
+              const struct mu_state_action *action, const struct subject *subject,
+              struct mu_errbuf *err)
 {
-    uint32_t primitive =
-        mu_state_find_primitive(state->config, action->op.resource);
-    const char *text = meta_of(state, primitive, "clone-max");
+    const char *text = meta_of(state, subject->primitive, "clone-max");
     int32_t left;
 
-    if (!may_run_on_many(state->config, primitive, action->op.resource) || !text ||
+    if (!may_run_on_many(state->config, subject) || !text ||
         mu_text_parse_score(text, &left) < 0) {
         return false;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        enum mu_hold hold = mu_safety_hold(state, node, action->op.resource);
+        enum mu_hold hold = subject_hold(state, node, subject);
 
         if (node->id == action->node_id || node->state == MU_NODE_STATE_DOWN ||
-            (hold != MU_HOLD_YES && !is_unseen(state, node, primitive))) {
+            (hold != MU_HOLD_YES && !is_unseen(state, node, subject))) {
             continue;
         }
         if (node->state == MU_NODE_STATE_UNCLEAN &&
@@ -461,15 +634,79 @@ static bool
 start_is_safe(const struct mu_state *state,
               const struct mu_state_action *action, struct mu_errbuf *err)
 {
+    struct subject subject;
+
     if (strcmp(action->agent.class_name, "stonith") == 0) {
         return true; /* Only a registration; several do no harm. */
     }
+    if (mu_remotes_find_by_connection(state, action->op.resource)) {
+        return true; /* The remote node itself cuts off the former executor. */
+    }
+    subject = subject_make(state, action->op.resource);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (node_objects(state, &state->nodes[i], action, err)) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node_objects(state, node, &subject, node->id != action->node_id, err)) {
             return false;
         }
     }
-    return !is_clone_full(state, action, err);
+    return !is_clone_full(state, action, &subject, err);
+}
+
+bool
+mu_safety_may_run(const struct mu_state *state, const char *resource,
+                  const struct mu_state_node *except)
+{
+    const struct subject subject = subject_make(state, resource);
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        enum mu_hold hold;
+
+        if (node == except || node->state == MU_NODE_STATE_DOWN) {
+            continue;
+        }
+        hold = subject_hold(state, node, &subject);
+        if (hold == MU_HOLD_YES ||
+            (hold == MU_HOLD_UNKNOWN && subject.primitive != MU_CONFIG_NONE &&
+             is_unseen(state, node, &subject))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_safety_holds_any(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    const struct mu_pending_op *flight = NULL;
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    while ((flight = mu_state_next_pending_op(state, node, flight))) {
+        if (flight->task != MU_TASK_MONITOR) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (history->rows[i].slot == MU_SLOT_LAST &&
+            mu_evidence_hold(state, &history->rows[i]) == MU_HOLD_YES) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (strcmp(state->pending_ops[i].migrate_target, node->name) == 0) {
+            return true;
+        }
+    }
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (*row->migrate_target && strcmp(row->migrate_target, node->name) == 0 &&
+            mu_safety_hold(state, node, row->op.resource) == MU_HOLD_YES) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool
@@ -482,13 +719,13 @@ mu_safety_may_release(const struct mu_state *state,
 
     if (!node || (node->state != MU_NODE_STATE_ACTIVE &&
                   node->state != MU_NODE_STATE_LEAVING)) {
-        mu_errbuf_set(err, "node \"%s\" is not an active member",
-                      node ? node->name : "(unknown)");
+        mu_errbuf_set(err, "node \"%s\" is not %s", node ? node->name : "(unknown)",
+                      node && node->is_remote ? "connected" : "an active member");
         return false;
     }
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        if (state->pending_ops[i].node_id == node->id &&
-            strcmp(state->pending_ops[i].op.resource, action->op.resource) == 0) {
+    for (const struct mu_pending_op *flight = mu_state_next_pending_op(state, node, NULL); flight;
+         flight = mu_state_next_pending_op(state, node, flight)) {
+        if (strcmp(flight->op.resource, action->op.resource) == 0) {
             mu_errbuf_set(err,
                           "another operation of resource \"%s\" is in "
                           "progress on node \"%s\"",
@@ -537,8 +774,8 @@ is_maintenance_mode(const struct mu_state *state)
     return options.maintenance_mode;
 }
 
-static bool
-is_managed(const struct mu_state *state, const char *resource)
+bool
+mu_safety_is_managed(const struct mu_state *state, const char *resource)
 {
     const struct mu_config *config = state->config;
     uint32_t primitive = mu_state_find_primitive(config, resource);
@@ -569,8 +806,9 @@ unseen_find(const struct mu_state *state, const struct mu_state_node *node)
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE &&
             resource->agent_class != MU_AGENT_FENCE &&
-            mu_safety_is_probed_everywhere(config, i) &&
-            !is_looked_for(state, node, resource->id)) {
+            mu_safety_may_probe(state, config, i, node) &&
+            !is_looked_for(state, node, resource->id) &&
+            mu_safety_is_probed_everywhere(config, i)) {
             return resource->id;
         }
     }
@@ -603,7 +841,7 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot == MU_SLOT_LAST && is_arriving(state, node, row->op.resource, row) &&
-            is_managed(state, row->op.resource) == is_for_managed) {
+            mu_safety_is_managed(state, row->op.resource) == is_for_managed) {
             return row->op.resource;
         }
     }
@@ -642,7 +880,7 @@ mu_safety_may_leave(const struct mu_state *state,
         if (row->slot == MU_SLOT_LAST &&
             strcmp(row->agent.class_name, "stonith") != 0 &&
             mu_evidence_hold(state, row) == MU_HOLD_YES &&
-            is_managed(state, row->op.resource)) {
+            mu_safety_is_managed(state, row->op.resource)) {
             mu_errbuf_set(err, "resource \"%s\" is still active on the node",
                           row->op.resource);
             return false;
@@ -695,7 +933,7 @@ mu_safety_is_left_alone(const struct mu_state *state,
             mu_evidence_hold(state, row) != MU_HOLD_YES) {
             continue;
         }
-        if (!is_all && is_managed(state, row->op.resource)) {
+        if (!is_all && mu_safety_is_managed(state, row->op.resource)) {
             return false;
         }
         is_any = true;

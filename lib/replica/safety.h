@@ -19,6 +19,20 @@ enum mu_hold mu_safety_hold(const struct mu_state *state,
                             const struct mu_state_node *node,
                             const char *resource);
 
+/* Tells whether 'node' holds any resource, or might by an operation or a live migration. */
+bool mu_safety_holds_any(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Tells whether 'resource' might run on any node but 'except', which can be null. */
+bool mu_safety_may_run(const struct mu_state *state, const char *resource,
+                       const struct mu_state_node *except);
+
+/* Tells whether 'resource' is managed, and not in maintenance. */
+bool mu_safety_is_managed(const struct mu_state *state, const char *resource);
+
+/* Tells whether the kinds of 'node' and of a primitive of 'config' call for a probe. */
+bool mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config,
+                         uint32_t primitive, const struct mu_state_node *node);
+
 /* Returns whether 'action' may be released now; if not, 'err' says why. */
 bool mu_safety_may_release(const struct mu_state *state,
                            const struct mu_state_action *action,

@@ -7,6 +7,7 @@
 #include "base/rows.h"
 #include "doc/doc.h"
 #include "model/status_edit.h"
+#include "replica/remotes.h"
 
 enum {
     EPOCH_STEP = 100,
@@ -197,6 +198,12 @@ mu_state_find_node(const struct mu_state *state, uint32_t id)
 const struct mu_state_node *
 mu_state_find_node_by_name(const struct mu_state *state, const char *name)
 {
+    const struct mu_state_node *remote =
+        state->remotes_count > 0 ? mu_state_find_node(state, mu_state_remote_id(name)) : NULL;
+
+    if (remote && strcmp(remote->name, name) == 0) {
+        return remote;
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         if (strcmp(state->nodes[i].name, name) == 0) {
             return &state->nodes[i];
@@ -226,10 +233,29 @@ mu_state_add_node(struct mu_state *state, uint32_t id, const char *name)
     state->nodes[at] =
         (struct mu_state_node){.id = id, .name = mu_state_text(state, name), .boot_id = ""};
     state->nodes_count++;
-    if (state->actions_count > 0) {
+    if (state->actions_count > 0 && !state->is_plan_dropped) {
         mu_state_index_plan(state); /* Queues are numbered as nodes are. */
     }
     return &state->nodes[at];
+}
+
+uint32_t
+mu_state_remote_id(const char *name)
+{
+    return (uint32_t)mu_digest_of(name, strlen(name)).low | UINT32_C(1) << 31;
+}
+
+struct mu_state_node *
+mu_state_add_remote(struct mu_state *state, const char *name, enum mu_remote_kind kind)
+{
+    struct mu_state_node *node = mu_state_add_node(state, mu_state_remote_id(name), name);
+
+    node->is_remote = true;
+    node->state = MU_NODE_STATE_DOWN;
+    node->since_ms = state->wall_ms;
+    node->remote = (struct mu_state_remote){.kind = kind, .version = "", .failure = ""};
+    state->remotes_count++;
+    return node;
 }
 
 const struct mu_state_member *
@@ -254,12 +280,7 @@ mu_state_get_member(struct mu_state *state, uint32_t node_id)
 uint32_t
 mu_state_count_voters(const struct mu_state *state)
 {
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        count += mu_state_is_voter(&state->nodes[i]);
-    }
-    return count;
+    return state->nodes_count - state->remotes_count;
 }
 
 uint32_t
@@ -520,11 +541,72 @@ mu_state_add_pending_op(struct mu_state *state, uint64_t op_id)
     return flight;
 }
 
+const struct mu_pending_op *
+mu_state_find_pending_op(const struct mu_state *state, uint64_t op_id)
+{
+    uint32_t low = 0;
+    uint32_t high = state->pending_ops_count;
+
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+
+        if (state->pending_ops[middle].op_id == op_id) {
+            return &state->pending_ops[middle];
+        }
+        if (state->pending_ops[middle].op_id < op_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return NULL;
+}
+
 struct mu_pending_op *
 mu_state_get_pending_op(struct mu_state *state, uint64_t op_id)
 {
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        if (state->pending_ops[i].op_id == op_id) {
+    const struct mu_pending_op *found = mu_state_find_pending_op(state, op_id);
+
+    return found ? &state->pending_ops[found - state->pending_ops] : NULL;
+}
+
+/* Returns the place in the list of its remote node that names 'pending', or would. Null if
+ * it runs on a voter. */
+static uint64_t *
+pending_place(struct mu_state *state, const struct mu_pending_op *pending)
+{
+    struct mu_state_node *node = mu_state_get_node(state, pending->node_id);
+    uint64_t *place = node && node->is_remote ? &node->remote.first_op_id : NULL;
+
+    while (place && *place != 0 && *place < pending->op_id) {
+        place = &mu_state_get_pending_op(state, *place)->next_op_id;
+    }
+    return place;
+}
+
+void
+mu_state_index_pending_op(struct mu_state *state, struct mu_pending_op *pending)
+{
+    uint64_t *place = pending_place(state, pending);
+
+    if (place) {
+        pending->next_op_id = *place;
+        *place = pending->op_id;
+    }
+}
+
+const struct mu_pending_op *
+mu_state_next_pending_op(const struct mu_state *state, const struct mu_state_node *node,
+                         const struct mu_pending_op *previous)
+{
+    if (node->is_remote) {
+        uint64_t op_id = previous ? previous->next_op_id : node->remote.first_op_id;
+
+        return op_id != 0 ? mu_state_find_pending_op(state, op_id) : NULL;
+    }
+    for (uint32_t i = previous ? (uint32_t)(previous - state->pending_ops) + 1 : 0;
+         i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].node_id == node->id) {
             return &state->pending_ops[i];
         }
     }
@@ -534,40 +616,55 @@ mu_state_get_pending_op(struct mu_state *state, uint64_t op_id)
 void
 mu_state_remove_pending_op(struct mu_state *state, uint64_t op_id)
 {
-    uint32_t kept = 0;
+    struct mu_pending_op *pending = mu_state_get_pending_op(state, op_id);
+    uint64_t *place = pending ? pending_place(state, pending) : NULL;
 
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        if (state->pending_ops[i].op_id != op_id) {
-            state->pending_ops[kept++] = state->pending_ops[i];
-        }
+    if (!pending) {
+        return;
     }
-    state->pending_ops_count = kept;
+    if (place && *place == op_id) {
+        *place = pending->next_op_id;
+    }
+    state->pending_ops_count--;
+    memmove(pending, pending + 1,
+            (state->pending_ops_count - (size_t)(pending - state->pending_ops)) * sizeof(*pending));
+}
+
+static bool
+has_ended(const struct mu_state_fence *fence)
+{
+    return fence->state == MU_FENCE_DONE || fence->state == MU_FENCE_CANCELLED;
 }
 
 struct mu_state_fence *
 mu_state_add_fence(struct mu_state *state, uint64_t op_id)
 {
-    struct mu_state_fence *fences = mu_arena_new(
-        state->arena, struct mu_state_fence, state->fences_count + 1);
+    uint32_t counted = 0;
+    uint32_t excess;
     uint32_t kept = 0;
-    bool is_full = state->fences_count >= MU_STATE_FENCES_MAX;
 
-    /* The oldest that has ended gives way; pending ones are never lost. */
+    /* The oldest that have ended give way, but not to those of remote nodes that are pending:
+     * there can be hundreds. */
     for (uint32_t i = 0; i < state->fences_count; i++) {
-        const struct mu_state_fence *old = &state->fences[i];
+        const struct mu_state_node *target = mu_state_find_node(state, state->fences[i].target_id);
 
-        if (is_full && (old->state == MU_FENCE_DONE ||
-                        old->state == MU_FENCE_CANCELLED)) {
-            is_full = false;
-            continue;
-        }
-        fences[kept++] = *old;
+        counted += has_ended(&state->fences[i]) || !target || mu_state_is_voter(target);
     }
-    fences[kept] = (struct mu_state_fence){
+    excess = counted < MU_STATE_FENCES_MAX ? 0
+             : state->remotes_count > 0    ? counted - MU_STATE_FENCES_MAX + 1
+                                           : 1;
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        if (excess > 0 && has_ended(&state->fences[i])) {
+            excess--;
+        } else {
+            state->fences[kept++] = state->fences[i];
+        }
+    }
+    MU_ROWS_ROOM(state->arena, state->fences, kept, state->fences_capacity);
+    state->fences[kept] = (struct mu_state_fence){
         .op_id = op_id, .action = "", .device = "", .reason = "", .cause = ""};
-    state->fences = fences;
     state->fences_count = kept + 1;
-    return &fences[kept];
+    return &state->fences[kept];
 }
 
 struct mu_state_fence *
@@ -704,9 +801,12 @@ mu_state_index_plan(struct mu_state *state)
     state->ready_count = state->nodes_count + 1;
     state->ready = mu_arena_new(state->arena, struct mu_state_queue, state->ready_count);
     for (uint32_t i = 0; i < state->ready_count; i++) {
-        state->ready[i] = (struct mu_state_queue){MU_PLAN_NONE, MU_PLAN_NONE};
+        state->ready[i] = (struct mu_state_queue){.head = MU_PLAN_NONE, .tail = MU_PLAN_NONE};
     }
+    state->done_count = state->held_count = 0;
     for (uint32_t i = 0; i < count; i++) {
+        state->done_count += state->actions[i].run == MU_RUN_DONE;
+        state->held_count += state->actions[i].run == MU_RUN_HELD;
         if (state->actions[i].run == MU_RUN_WAITING &&
             state->blockers[i] == 0) {
             mu_state_queue_action(state, i);
@@ -732,7 +832,9 @@ mu_state_queue_action(struct mu_state *state, uint32_t index)
 {
     const struct mu_state_action *action = &state->actions[index];
     const struct mu_state_node *node =
-        action->kind == MU_ACTION_RESOURCE ? mu_state_find_node(state, action->node_id) : NULL;
+        action->kind == MU_ACTION_RESOURCE && !mu_remotes_is_connection(state, &action->agent)
+            ? mu_state_find_node(state, action->node_id)
+            : NULL;
     struct mu_state_queue *queue =
         &state->ready[node ? (uint32_t)(node - state->nodes) : state->ready_count - 1];
     uint32_t *link = &queue->head;
@@ -746,6 +848,7 @@ mu_state_queue_action(struct mu_state *state, uint32_t index)
     }
     state->ready_next[index] = *link;
     *link = index;
+    queue->is_due = true;
     if (state->ready_next[index] == MU_PLAN_NONE) {
         queue->tail = index;
     }

@@ -38,11 +38,50 @@ enum mu_node_state {
                                  person, or left in order. */
 };
 
+/* Names one connection to a remote node: the epoch and the id of the operation that made it, a
+ * start or migrate_from of the connection resource. Later ones are greater; zero is none. */
+struct mu_state_link {
+    uint64_t epoch;
+    uint64_t op_id;
+};
+
+enum mu_link_cause { /* Why a link has ended, or could not be made. */
+    MU_LINK_CAUSE_NONE,
+    MU_LINK_CAUSE_SILENT,     /* The node did not answer in time. */
+    MU_LINK_CAUSE_CLOSED,     /* The node closed or refused the connection. */
+    MU_LINK_CAUSE_MISBEHAVED, /* The node violated the protocol. */
+    MU_LINK_CAUSE_EXECUTOR,   /* Its executor left the view, or hangs. */
+};
+
+/* What only a remote node has; see remotes.h. Texts are empty when unknown. */
+struct mu_state_remote {
+    enum mu_remote_kind kind;
+    struct mu_state_link link; /* The newest that was up; it stands while 'executor_id' is set. */
+    uint64_t released;         /* Counts the operations that were released for the node. */
+    uint32_t processors;
+    const char *version;       /* Of its daemon. */
+    enum mu_link_cause cause;  /* Of the newest failure; NONE while it is connected. */
+    const char *failure;       /* The reason of that failure. */
+    uint32_t avoid_id;         /* The member that lost or failed to reach it last, or 0. */
+    uint32_t silences;         /* Links and attempts that ended in silence since it was up. */
+    uint32_t attempts;         /* Attempts that failed since it was up. */
+    int64_t failed_ms;         /* Cluster time from which its grace period counts. */
+    int64_t retry_ms;          /* Cluster time before which it is not tried again, or 0. */
+    bool is_unprobed;          /* Its history was discarded, and probes are outstanding. */
+    bool is_released;          /* A user has exempted it from the fencing pause. */
+    bool is_condemned;         /* It is fenced although it was reachable. */
+    uint64_t kept_serial;      /* 'kept_serial' of the state when it was last connected anew. */
+    int64_t lease_ms;          /* The lease that its executor is to grant; 0: disarm it. */
+    int64_t watchdog_ms;       /* The timeout of its watchdog; 0: it is not armed. */
+    int64_t lease_wait_ms;     /* The longest lease plus timeout that it might hold; or 0. */
+    uint64_t lost_position;    /* Position since which no member can grant a lease, or 0. */
+    int64_t lease_end_ms;      /* Cluster time at which it has reset itself; 0: not known. */
+    uint64_t first_op_id;      /* Derived: see mu_state_next_pending_op(). */
+};
+
 /* A node is where resources run. A voter is a node in Corosync's nodelist; only a voter
- * can be a member of a view, and only voters count for a majority.
- *
- * No message creates a remote node yet, and the encoding for other daemons has no place
- * for 'is_remote' and 'executor_id'. */
+ * can be a member of a view, and only voters count for a majority. A remote node is never
+ * PENDING; it is ACTIVE or LEAVING exactly while it has an executor. */
 struct mu_state_node {
     uint32_t id;
     const char *name;
@@ -64,6 +103,7 @@ struct mu_state_node {
     uint32_t executor_id;   /* Remote: see mu_state_find_executor(). Else 0. */
     struct mu_pair *attributes; /* Transient, sorted by name. */
     uint32_t attributes_count;
+    struct mu_state_remote remote; /* Zero for a voter. */
 };
 
 /* Which entry of a resource's history on a node. Sorted as listed. */
@@ -136,6 +176,10 @@ struct mu_pending_op {
     int64_t released_wall_ms;
     uint32_t action;        /* Of the current plan, or MU_PLAN_NONE. */
     int64_t lock_ms;        /* As in mu_action. */
+    uint64_t sequence;      /* On a remote node: its 'released' after this one. Else 0. */
+    uint64_t link_epoch;    /* It makes the link (link_epoch, op_id). Else 0. */
+    uint32_t remote_id;     /* An operation of a connection: the id of its node. Else 0. */
+    uint64_t next_op_id;    /* Derived: see mu_state_next_pending_op(). */
 };
 
 enum mu_fence_state {
@@ -145,7 +189,7 @@ enum mu_fence_state {
     MU_FENCE_CANCELLED, /* The target came back, or was found down. */
 };
 
-/* A fencing, pending or past. The newest MU_STATE_FENCES_MAX are kept. */
+/* A fencing, pending or past. All pending ones are kept, and the newest MU_STATE_FENCES_MAX. */
 struct mu_state_fence {
     uint64_t op_id;        /* As in plans and snapshots. */
     uint32_t target_id;
@@ -223,6 +267,8 @@ struct mu_state_member { /* Of the current view. */
     uint32_t feature_level;
     uint32_t processors; /* Of its machine; for limits of parallel work. */
     bool has_promised;   /* Its promise for the current epoch is durable. */
+    uint64_t kept_serial; /* The newest 'kept_serial' of the state that is on its disk. */
+    int64_t links_due_ms; /* Cluster time by which its next LINKS must come; 0: none must. */
 };
 
 /* A resource that its node took down in order: it waits for that node. Sorted
@@ -320,6 +366,7 @@ struct mu_state_job_entry {
 struct mu_state_queue {
     uint32_t head; /* Index of an action; MU_PLAN_NONE: the queue is empty. */
     uint32_t tail;
+    bool is_due;   /* The runner is to visit it; valid within one message. */
 };
 
 struct mu_state {
@@ -354,6 +401,7 @@ struct mu_state {
     struct mu_state_node *nodes;
     uint32_t nodes_count;
     uint32_t nodes_capacity;
+    uint64_t kept_serial; /* Counts the remote nodes that were connected after being down. */
     struct mu_state_node_history *node_histories; /* Sorted by node id. */
     uint32_t node_histories_count;
     uint32_t node_histories_capacity;
@@ -362,6 +410,7 @@ struct mu_state {
     uint32_t pending_ops_capacity;
     struct mu_state_fence *fences;
     uint32_t fences_count;
+    uint32_t fences_capacity;
     struct mu_status_ticket *tickets; /* Sorted by id. */
     uint32_t tickets_count;
     struct mu_state_lock *locks;
@@ -410,6 +459,9 @@ struct mu_state {
     struct mu_state_queue *ready;   /* One per position in 'nodes', and a last one for
                                        the actions that no limit concerns. */
     uint32_t ready_count;
+    uint32_t done_count;            /* Actions that are MU_RUN_DONE. */
+    uint32_t held_count;            /* Actions that are MU_RUN_HELD. */
+    uint32_t remotes_count;         /* Nodes that are no voters. */
 };
 
 /* Makes 'state' empty: no nodes, no configuration, position 0. Its rows grow
@@ -503,6 +555,9 @@ mu_state_find_history(const struct mu_state *state,
 struct mu_state_node *mu_state_get_node(struct mu_state *state, uint32_t id);
 struct mu_state_node *mu_state_add_node(struct mu_state *state, uint32_t id,
                                         const char *name);
+/* Adds a remote node that is DOWN. No node may have the id mu_state_remote_id(name). */
+struct mu_state_node *mu_state_add_remote(struct mu_state *state, const char *name,
+                                          enum mu_remote_kind kind);
 struct mu_state_member *mu_state_get_member(struct mu_state *state,
                                             uint32_t node_id);
 /* Null if the node has no history. */
@@ -520,6 +575,8 @@ struct mu_pending_op *mu_state_add_pending_op(struct mu_state *state,
                                             uint64_t op_id);
 struct mu_pending_op *mu_state_get_pending_op(struct mu_state *state,
                                             uint64_t op_id);
+/* Enters a pending operation into the index of its node, once 'node_id' is set. */
+void mu_state_index_pending_op(struct mu_state *state, struct mu_pending_op *pending);
 void mu_state_remove_pending_op(struct mu_state *state, uint64_t op_id);
 struct mu_state_fence *mu_state_add_fence(struct mu_state *state,
                                           uint64_t op_id);
@@ -599,6 +656,18 @@ mu_state_is_voter(const struct mu_state_node *node)
 {
     return !node->is_remote;
 }
+
+/* Returns the id that the remote node 'name' has or would get. */
+uint32_t mu_state_remote_id(const char *name);
+
+/* Returns the pending operation with 'op_id', or null. */
+const struct mu_pending_op *mu_state_find_pending_op(const struct mu_state *state, uint64_t op_id);
+
+/* Returns the pending operation on 'node' that follows 'previous' (null: the first), in the
+ * order of their ids; or null. For a remote node this does not search those of other nodes. */
+const struct mu_pending_op *mu_state_next_pending_op(const struct mu_state *state,
+                                                     const struct mu_state_node *node,
+                                                     const struct mu_pending_op *previous);
 
 /* Returns the number of voters, present or not. Every majority is derived from it. */
 uint32_t mu_state_count_voters(const struct mu_state *state);

@@ -445,6 +445,60 @@ visit_appendix(struct mu_archive *archive, struct mu_state *state)
     visit_tickets_attributes(archive, state);
 }
 
+static void
+visit_remote(struct mu_archive *archive, struct mu_state_remote *remote)
+{
+    remote->kind =
+        (enum mu_remote_kind)mu_archive_enum(archive, remote->kind, MU_REMOTE_KIND_BUNDLE + 1);
+    mu_body_link_id(archive, &remote->link);
+    mu_archive_u64(archive, &remote->released);
+    mu_archive_u32(archive, &remote->processors);
+    mu_archive_text(archive, &remote->version);
+    remote->cause =
+        (enum mu_link_cause)mu_archive_enum(archive, remote->cause, MU_LINK_CAUSE_EXECUTOR + 1);
+    mu_archive_text(archive, &remote->failure);
+    mu_archive_u32(archive, &remote->avoid_id);
+    mu_archive_u32(archive, &remote->silences);
+    mu_archive_u32(archive, &remote->attempts);
+    mu_archive_i64(archive, &remote->failed_ms);
+    mu_archive_i64(archive, &remote->retry_ms);
+    mu_archive_bool(archive, &remote->is_unprobed);
+    mu_archive_bool(archive, &remote->is_released);
+    mu_archive_bool(archive, &remote->is_condemned);
+    mu_archive_u64(archive, &remote->kept_serial);
+    mu_archive_i64(archive, &remote->lease_ms);
+    mu_archive_i64(archive, &remote->watchdog_ms);
+    mu_archive_i64(archive, &remote->lease_wait_ms);
+    mu_archive_u64(archive, &remote->lost_position);
+    mu_archive_i64(archive, &remote->lease_end_ms);
+}
+
+static void
+visit_remotes(struct mu_archive *archive, struct mu_state *state)
+{
+    mu_archive_u64(archive, &state->kept_serial);
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        mu_archive_u64(archive, &state->members[i].kept_serial);
+        mu_archive_i64(archive, &state->members[i].links_due_ms);
+    }
+    state->remotes_count = 0;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        mu_archive_bool(archive, &node->is_remote);
+        if (node->is_remote) {
+            state->remotes_count++;
+            mu_archive_u32(archive, &node->executor_id);
+            visit_remote(archive, &node->remote);
+        }
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        mu_archive_u64(archive, &state->pending_ops[i].sequence);
+        mu_archive_u64(archive, &state->pending_ops[i].link_epoch);
+        mu_archive_u32(archive, &state->pending_ops[i].remote_id);
+    }
+}
+
 /* Others get what all members speak; 'is_own' is all there is. */
 static void
 visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
@@ -461,8 +515,8 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     visit_histories(archive, state);
     MU_ARCHIVE_ROWS(archive, state->pending_ops, state->pending_ops_count,
                state->pending_ops_capacity, visit_flight);
-    MU_ARCHIVE_ROWS(archive, state->fences, state->fences_count, ignored,
-               visit_fence);
+    MU_ARCHIVE_ROWS(archive, state->fences, state->fences_count, state->fences_capacity,
+                    visit_fence);
     visit_tickets(archive, state);
     visit_locks(archive, state);
     MU_ARCHIVE_ROWS(archive, state->moves, state->moves_count, ignored,
@@ -495,17 +549,16 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
             visit_fence_lease(archive, &state->fences[i]);
         }
     }
+    if (is_own || mu_state_level(state) >= MU_FEATURE_REMOTE) {
+        visit_remotes(archive, state);
+    }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
-        for (uint32_t i = 0; i < state->nodes_count; i++) {
-            mu_archive_bool(archive, &state->nodes[i].is_remote);
-            mu_archive_u32(archive, &state->nodes[i].executor_id);
-        }
     }
     (void)ignored; /* Those rows are copied when they grow. */
 }
 
-/* Every encoded node is a voter, and lookups rely on the order. */
+/* Lookups rely on the order. */
 static bool
 nodes_are_sound(const struct mu_state *state)
 {
@@ -514,7 +567,22 @@ nodes_are_sound(const struct mu_state *state)
             return false;
         }
     }
-    return state->nodes_count <= MU_MEMBERS_COUNT_MAX;
+    for (uint32_t i = 1; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i - 1].op_id >= state->pending_ops[i].op_id) {
+            return false;
+        }
+    }
+    return state->nodes_count <= MU_NODES_COUNT_MAX &&
+           mu_state_count_voters(state) <= MU_MEMBERS_COUNT_MAX;
+}
+
+static void
+indexes_make(struct mu_state *state)
+{
+    for (uint32_t i = state->pending_ops_count; i-- > 0;) {
+        mu_state_index_pending_op(state, &state->pending_ops[i]);
+    }
+    mu_state_index_plan(state);
 }
 
 /* An encoded plan must be a graph over its own actions. */
@@ -550,7 +618,7 @@ mu_state_encode(const struct mu_state *state, struct mu_arena *arena)
     struct mu_state copy = *state;
 
     /* The receiver would take a remote node for a voter. */
-    mu_assert(mu_state_count_voters(state) == state->nodes_count);
+    mu_assert(state->remotes_count == 0 || mu_state_level(state) >= MU_FEATURE_REMOTE);
     return state_write(&copy, arena);
 }
 
@@ -573,7 +641,7 @@ mu_state_decode(struct mu_state *state, struct mu_span bytes)
         mu_state_init(state, state->arena, state->config_arena);
         return -EBADMSG;
     }
-    mu_state_index_plan(state);
+    indexes_make(state);
     /* Now, rather than when a node is lost. */
     (void)mu_job_table_digest(&state->jobs, state->arena);
     return 0;
@@ -599,7 +667,7 @@ mu_state_compact(struct mu_state *state, struct mu_arena *scratch)
     archive = (struct mu_archive){.reader = &reader, .arena = state->arena};
     visit_state(&archive, state, true);
     mu_assert(mu_reader_is_done(&reader));
-    mu_state_index_plan(state);
+    indexes_make(state);
     state->live_bytes = state->arena->used;
     state->compactions_count++;
 }

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "replica/fence.h"
-#include "replica/state.h"
+#include "replica/remotes.h"
 
 struct order {
     const struct mu_state_node **sorted; /* By name. */
@@ -127,6 +127,21 @@ op_cmp(const void *a, const void *b)
     return strcmp(left->id, right->id);
 }
 
+/* A guest that is removed with its container is emptied before that stops. */
+static const char *
+former_container(const struct mu_state *state, const struct mu_state_history *row)
+{
+    const struct mu_state_node *node =
+        state->removed_count > 0 && mu_remotes_is_connection(state, &row->agent)
+            ? mu_state_find_node(state, mu_state_remote_id(row->op.resource))
+            : NULL;
+    const char *container = node ? mu_remotes_find_container(state, node) : NULL;
+
+    return container && mu_state_find_primitive(state->config, container) == MU_CONFIG_NONE
+               ? container
+               : NULL;
+}
+
 /* Rows are sorted by resource: each run of them is one resource. */
 static void
 histories_fill(const struct mu_state *state, uint32_t node_id,
@@ -148,6 +163,7 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
             resource->class_name = row->agent.class_name;
             resource->provider = null_if_empty(row->agent.provider);
             resource->type = row->agent.type;
+            resource->container = former_container(state, row);
             resource->ops = &ops[i];
         }
         resource = &resources[to->resources_count - 1];
@@ -184,12 +200,15 @@ static void
 locks_fill(const struct mu_state *state, uint32_t node_id,
            struct mu_arena *arena, struct mu_status_node *to)
 {
-    struct mu_status_resource *rows =
-        mu_arena_new(arena, struct mu_status_resource,
-                     to->resources_count + state->locks_count + 1);
+    struct mu_status_resource *rows;
     uint32_t count = 0;
     uint32_t at = 0;
 
+    if (state->locks_count == 0) {
+        return;
+    }
+    rows = mu_arena_new(arena, struct mu_status_resource,
+                        to->resources_count + state->locks_count + 1);
     for (uint32_t i = 0; i < state->locks_count; i++) {
         const struct mu_state_lock *lock = &state->locks[i];
 
@@ -264,13 +283,40 @@ membership_fill(const struct mu_state *state, const struct mu_state_node *from,
     }
 }
 
+static void
+remote_fill(const struct mu_state *state, const struct mu_state_node *from,
+            struct mu_status_node *to)
+{
+    const struct mu_state_node *avoided = mu_state_find_node(state, from->remote.avoid_id);
+
+    to->remote_state = from->state == MU_NODE_STATE_DOWN      ? MU_REMOTE_STATE_DOWN
+                       : from->state == MU_NODE_STATE_UNCLEAN ? MU_REMOTE_STATE_UNCLEAN
+                       : from->state == MU_NODE_STATE_ACTIVE || from->state == MU_NODE_STATE_LEAVING
+                           ? MU_REMOTE_STATE_ONLINE
+                           : MU_REMOTE_STATE_HELD;
+    to->is_seen = true;
+    to->is_fenced = from->was_fenced;
+    to->is_armed = from->remote.watchdog_ms > 0;
+    to->avoid = avoided ? avoided->name : NULL;
+    to->is_reconnect_delayed = from->remote.retry_ms != 0;
+    if (mu_state_is_left_alone(from) || mu_remotes_was_down(from)) {
+        to->expected = MU_EXPECTED_DOWN; /* It is not fenced for want of a connection. */
+    }
+}
+
 /* Without fencing a lost node runs nothing. With shutdown-lock the scheduler would still
  * read its history, and plan a stop there again and again. */
 static bool
 is_written_off(const struct mu_state *state, const struct mu_state_node *node)
 {
-    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
-           !state->config->options.fencing_enabled && state->config->options.shutdown_lock;
+    if (node->state != MU_NODE_STATE_UNCLEAN || !state->config ||
+        state->config->options.fencing_enabled) {
+        return false;
+    }
+    /* No stop can run on a remote node without a connection, so the same holds there. */
+    return node->is_remote ? node->remote.kind == MU_REMOTE_KIND_REMOTE &&
+                                 !mu_remotes_count_unreachable(state).is_paused
+                           : state->config->options.shutdown_lock;
 }
 
 static void
@@ -278,7 +324,7 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
           struct mu_arena *arena, struct mu_status_node *to)
 {
     to->name = from->name;
-    to->id = mu_text_make(arena, "%u", from->id);
+    to->id = from->is_remote ? from->name : mu_text_make(arena, "%u", from->id);
     to->config_node = mu_state_find_configured(state, from->name);
     to->is_remote = !mu_state_is_voter(from);
     to->attributes = from->attributes;
@@ -288,6 +334,9 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
     }
     locks_fill(state, from->id, arena, to);
     membership_fill(state, from, to);
+    if (from->is_remote) {
+        remote_fill(state, from, to);
+    }
 }
 
 static void
@@ -428,13 +477,10 @@ notice_add(const struct mu_state *state, const struct order *order,
     const struct mu_state_node *node =
         mu_state_find_node(state, action->node_id);
     struct mu_status_notice *notice = &status->notices[status->notices_count];
-    bool is_flying = false;
+    bool is_flying = mu_state_find_pending_op(state, action->op_id) != NULL;
 
     if (!node) {
         return;
-    }
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        is_flying |= state->pending_ops[i].op_id == action->op_id;
     }
     *notice = (struct mu_status_notice){
         .op_id = action->op_id,
@@ -498,10 +544,13 @@ absent_nodes_fill(const struct mu_config *config, struct mu_arena *arena,
     for (uint32_t i = 0; i < config->nodes_count; i++) {
         uint32_t k = 0;
 
+        if (config->nodes[i].kind != MU_NODE_MEMBER) {
+            continue;
+        }
         while (k < status->nodes_count && status->nodes[k].config_node != i) {
             k++;
         }
-        if (k == status->nodes_count && config->nodes[i].kind == MU_NODE_MEMBER) {
+        if (k == status->nodes_count) {
             status->absent_nodes[status->absent_nodes_count++] =
                 config->nodes[i].name;
         }
@@ -523,6 +572,8 @@ mu_state_make_status(const struct mu_state *state, struct mu_arena *arena)
     if (state->config) {
         absent_nodes_fill(state->config, arena, status);
     }
+    status->is_remote_fencing_paused = mu_remotes_count_unreachable(state).is_paused;
+    status->is_without_remote = mu_state_level(state) < MU_FEATURE_REMOTE;
     status->tickets = state->tickets;
     status->tickets_count = state->tickets_count;
     flights_fill(state, &order, arena, status);
@@ -584,7 +635,8 @@ mu_state_node_status(const struct mu_state *state, uint32_t node_id,
         return NULL;
     }
     status->name = node->name;
-    status->id = mu_text_make(arena, "%u", node->id);
+    status->id = node->is_remote ? node->name : mu_text_make(arena, "%u", node->id);
+    status->is_remote = node->is_remote;
     status->config_node = mu_state_find_configured(state, node->name);
     status->attributes = node->attributes;
     status->attributes_count = node->attributes_count;

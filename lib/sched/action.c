@@ -5,6 +5,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "sched/bundle.h"
 #include "sched/node_state.h"
 
 static bool
@@ -175,7 +176,7 @@ runnable_update(struct mu_sched *sched, struct mu_sched_action *action)
         return;
     }
     node = &sched->nodes[action->node];
-    if (!node->is_online) {
+    if (!node->is_online && (!node->is_guest || node->needs_reset)) {
         mu_action_clear(action, runnable);
         if (resource->is_managed && action->verb == MU_VERB_STOP &&
             !node->is_unclean) {
@@ -192,7 +193,11 @@ runnable_update(struct mu_sched *sched, struct mu_sched_action *action)
         return;
     }
     if (mu_action_requires(action) == MU_REQUIRES_NOTHING) {
-        mu_action_set(action, runnable);
+        if (node->is_guest && !mu_node_state_may_fence(sched, action->node)) {
+            mu_action_clear(action, runnable); /* Its host is lost. */
+        } else {
+            mu_action_set(action, runnable);
+        }
         return;
     }
     switch (policy_effective(sched, resource)) {
@@ -247,6 +252,15 @@ mu_action_get(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     runnable_update(sched, action);
     return action;
+}
+
+struct mu_sched_action *
+mu_action_new_probe(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+{
+    struct mu_sched_action *probe = mu_action_new(sched, resource, mu_key(MU_VERB_MONITOR), node);
+
+    runnable_update(sched, probe);
+    return probe;
 }
 
 struct mu_sched_action *
@@ -387,7 +401,7 @@ mu_action_pseudo_name(struct mu_sched *sched,
                         mu_action_verb_name(action->verb));
 }
 
-enum { TIMEOUT_MS = 20000, META_COUNT_MAX = 12 };
+enum { TIMEOUT_MS = 20000, META_COUNT_MAX = 13 };
 
 int64_t
 mu_action_timeout_removed(struct mu_sched *sched,
@@ -436,6 +450,7 @@ timing_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     }
     params = mu_action_params(sched, action->resource, action->node,
                               out->op.name, out->op.interval_ms);
+    params = mu_bundle_params(sched, action->resource, params);
     out->timeout_ms = params->timeout_ms;
     out->start_delay_ms = params->has_origin ? 0 : params->start_delay_ms;
     out->params = params->params;
@@ -448,6 +463,21 @@ number_text(struct mu_sched *sched, int32_t number)
     return mu_text_make(sched->arena, "%d", number);
 }
 
+/* The host of the guest node that 'action' runs on, at that time; or NONE. */
+static uint32_t
+physical_host(const struct mu_sched *sched, const struct mu_sched_action *action)
+{
+    const struct mu_sched_resource *container;
+    enum mu_verb verb = mu_action_member_verb(mu_key_about(action->key));
+
+    if (action->node == MU_STATE_NONE || !sched->nodes[action->node].is_guest) {
+        return MU_STATE_NONE;
+    }
+    container = sched->nodes[action->node].connection->container;
+    return verb == MU_VERB_STOP || verb == MU_VERB_DEMOTE ? mu_state_current_node(sched, container)
+                                                          : container->assigned;
+}
+
 /* What the agent is told of its clone and of the move it is part of. */
 static void
 meta_fill(struct mu_sched *sched, const struct mu_sched_action *action,
@@ -455,11 +485,14 @@ meta_fill(struct mu_sched *sched, const struct mu_sched_action *action,
 {
     struct mu_sched_resource *resource = action->resource;
     struct mu_sched_resource *clone = mu_state_clone_of(resource);
-    struct mu_pair *meta =
-        mu_arena_new(sched->arena, struct mu_pair,
-                     META_COUNT_MAX + (size_t)action->meta_count);
+    struct mu_pair meta[META_COUNT_MAX];
+    struct mu_pair *all;
+    uint32_t host = physical_host(sched, action);
     uint32_t count = 0;
 
+    if (host != MU_STATE_NONE) {
+        meta[count++] = (struct mu_pair){"physical_host", sched->nodes[host].name};
+    }
     if (clone) {
         const struct mu_traits *traits = clone->traits;
         uint32_t number = resource->parent == clone ? resource->number
@@ -488,17 +521,21 @@ meta_fill(struct mu_sched *sched, const struct mu_sched_action *action,
                                  number_text(sched, traits->promoted_node_max)};
         }
     }
+    if (mu_bundle_host_name(sched, resource)) {
+        meta[count++] = (struct mu_pair){"container_host", mu_bundle_host_name(sched, resource)};
+    }
     if (action->migrate_source != MU_STATE_NONE) {
         meta[count++] = (struct mu_pair){
             "migrate_source", sched->nodes[action->migrate_source].name};
         meta[count++] = (struct mu_pair){
             "migrate_target", sched->nodes[action->migrate_target].name};
     }
-    for (uint32_t i = 0; i < action->meta_count; i++) {
-        meta[count++] = action->meta[i];
+    out->meta_count = count + action->meta_count;
+    all = mu_arena_new(sched->arena, struct mu_pair, out->meta_count);
+    for (uint32_t i = 0; i < out->meta_count; i++) {
+        all[i] = i < count ? meta[i] : action->meta[i - count];
     }
-    out->meta = meta;
-    out->meta_count = count;
+    out->meta = all;
 }
 
 void
@@ -528,6 +565,7 @@ mu_action_is_in_plan(const struct mu_sched *sched,
                      const struct mu_sched_action *action)
 {
     const struct mu_sched_resource *resource = action->resource;
+    const struct mu_sched_node *node;
 
     if (action->in_flight) {
         return true;
@@ -546,7 +584,9 @@ mu_action_is_in_plan(const struct mu_sched *sched,
         action->verb == MU_VERB_LRM_DELETE) {
         return true; /* None of them is done by the node itself. */
     }
-    return action->node != MU_STATE_NONE &&
-           sched->nodes[action->node].is_online &&
-           !sched->nodes[action->node].is_unclean;
+    if (action->node == MU_STATE_NONE) {
+        return false;
+    }
+    node = &sched->nodes[action->node];
+    return mu_state_is_well(node) || (node->is_guest && !node->needs_reset);
 }

@@ -18,6 +18,10 @@ struct mu_sched_action *mu_action_get(struct mu_sched *sched,
                                       uint64_t key, uint32_t node,
                                       bool is_required);
 
+/* Returns a required probe of 'resource' on 'node', where it has none yet. */
+struct mu_sched_action *mu_action_new_probe(struct mu_sched *sched,
+                                            struct mu_sched_resource *resource, uint32_t node);
+
 /* Returns a pseudo action of a group or clone. */
 struct mu_sched_action *mu_action_get_pseudo(struct mu_sched *sched,
                                              struct mu_sched_resource *resource,

@@ -81,6 +81,16 @@ nowhere_set(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+/* A guest whose connection is placed later may still come up. An instance keeps the node of
+ * its replica even if that stops: it cannot run there, but has a role to give up. */
+static bool
+may_take(const struct mu_sched_node *node)
+{
+    return mu_node_state_is_available(node) ||
+           (node->is_guest && !node->is_standby && !node->is_in_maintenance &&
+            (!node->is_shutting_down || node->replica));
+}
+
 /* Groups in clones are the deepest: the recursion is three deep. */
 bool
 mu_assign_node(struct mu_sched *sched, struct mu_sched_resource *resource,
@@ -99,8 +109,7 @@ mu_assign_node(struct mu_sched *sched, struct mu_sched_resource *resource,
         return has_changed;
     }
     if (!is_forced && node != MU_STATE_NONE &&
-        (resource->scores[node] < 0 ||
-         !mu_node_state_is_available(&sched->nodes[node]))) {
+        (resource->scores[node] < 0 || !may_take(&sched->nodes[node]))) {
         if (stops_if_nowhere) {
             resource->next_role = MU_ROLE_STOPPED;
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/bare.h"
 
+#include "sched/bundle.h"
 #include "sched/change.h"
 #include "sched/clone.h"
 #include "sched/colocate.h"
@@ -9,6 +10,7 @@
 #include "sched/flight.h"
 #include "sched/history.h"
 #include "sched/implied.h"
+#include "sched/left_alone.h"
 #include "sched/location.h"
 #include "sched/migrate.h"
 #include "sched/node_state.h"
@@ -17,6 +19,8 @@
 #include "sched/place.h"
 #include "sched/probe.h"
 #include "sched/propagate.h"
+#include "sched/remote.h"
+#include "sched/remote_order.h"
 #include "sched/result.h"
 #include "sched/setup.h"
 #include "sched/spare.h"
@@ -90,6 +94,8 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     sched->cache = mu_params_cache_new(arena, snapshot);
 
     mu_setup_run(sched);
+    mu_remote_link(sched);
+    mu_bundle_link(sched);
     mu_node_state_run(sched);
     mu_failure_read(sched);
     mu_history_run(sched);
@@ -106,13 +112,16 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_order_make(sched);
     mu_location_apply_tickets(sched);
     mu_location_apply(sched);
+    mu_bundle_reserve_nodes(sched);
     mu_spare_note(sched);
     groups_colocate(sched);
     mu_implied_run(sched);
     mu_change_run(sched);
+    mu_left_alone_run(sched);
 
     mu_place_run(sched);
     actions_make(sched);
+    mu_remote_order_run(sched);
     mu_fence_run(sched);
     mu_flight_act(sched);
     mu_migrate_order(sched);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/failure.h"
 #include "sched/fence.h"
@@ -16,8 +17,7 @@
 static bool
 is_looked_at(const struct mu_sched_node *node)
 {
-    return !node->is_remote &&
-           (node->is_in_maintenance || mu_node_state_is_available(node));
+    return node->is_in_maintenance || mu_node_state_is_available(node);
 }
 
 /* One operation of an active resource. */
@@ -88,10 +88,20 @@ mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
                                             op->key.interval_ms);
         }
     }
+    if (mu_bundle_needs_host(resource) && mu_params_compare(params, digest, op) != MU_PARAMS_SAME) {
+        /* Pacemaker records the digest with the name of the host. */
+        if (resource->replica->container->is_unassigned) {
+            return MU_CHANGE_NONE; /* See mu_change_check_placed(). */
+        }
+        params = mu_bundle_params(sched, resource, params);
+        digest = NULL;
+    }
     switch (mu_params_compare(params, digest, op)) {
     case MU_PARAMS_SAME:
-    case MU_PARAMS_PRIVATE:
         break;
+    case MU_PARAMS_PRIVATE:
+        /* As in Pacemaker, hidden passwords restart nothing, but they do forgive a failure. */
+        return op->is_failure ? MU_CHANGE_RELOADABLE : MU_CHANGE_NONE;
     case MU_PARAMS_UNKNOWN:
         return MU_CHANGE_UNKNOWN;
     case MU_PARAMS_RELOADABLE:
@@ -273,6 +283,9 @@ resource_check(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (resource->config == MU_STATE_NONE || resource->is_removed) {
         return;
     }
+    if (mu_bundle_needs_host(resource) && resource->replica->container->is_unassigned) {
+        return; /* See mu_change_check_placed(). */
+    }
     record_check(sched, resource, node, mu_history_find(status, name));
     if (strcmp(resource->id, name) != 0) {
         /* Histories of old number instances of all clones. */
@@ -323,6 +336,10 @@ removed_check(struct mu_sched *sched, struct mu_sched_resource *resource)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
+        if (node->replica && node->replica->instance &&
+            strcmp(node->replica->instance->name, resource->name) == 0) {
+            continue; /* The primitive of a removed replica has the name of the others. */
+        }
         if (node->is_online &&
             mu_failure_count(sched, resource, i, true, NULL) > 0) {
             failcount_clear(sched, resource, i);
@@ -354,6 +371,31 @@ mu_change_run(struct mu_sched *sched)
     for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
         if (sched->resources.items[i]->config == MU_STATE_NONE) {
             removed_check(sched, sched->resources.items[i]);
+        }
+    }
+}
+
+void
+mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connection)
+{
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_status_resource *known;
+
+        if (!mu_state_has_node(connection->known, i) || !is_looked_at(&sched->nodes[i])) {
+            continue;
+        }
+        if (mu_state_runs_on(connection, i)) {
+            resource_check(sched, connection, i);
+        }
+        known = mu_history_find(sched->nodes[i].status, connection->name);
+        for (uint32_t k = 0; known && k < known->ops_count; k++) {
+            const struct mu_status_op *op = &known->ops[k];
+
+            if (op->is_failure &&
+                (op->task == MU_OP_TASK_START || op->task == MU_OP_TASK_MONITOR) &&
+                mu_change_of(sched, connection, i, op) > MU_CHANGE_UNKNOWN) {
+                mu_explain_changed(sched, mu_change_clear_failcount(sched, connection, i), i, op);
+            }
         }
     }
 }

@@ -40,4 +40,8 @@ void mu_change_note_agent(struct mu_sched *sched,
  * monitors and the end of monitors that left the configuration. */
 void mu_change_run(struct mu_sched *sched);
 
+/* Does what mu_change_run() leaves out for the connection of a replica whose address is that of
+ * its host. Its container has been placed. */
+void mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connection);
+
 #endif /* MU_SCHED_CHANGE_H */

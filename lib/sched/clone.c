@@ -324,6 +324,14 @@ instances_assign(struct mu_sched *sched, struct mu_sched_resource *clone)
     }
 }
 
+void
+mu_clone_assign_instances(struct mu_sched *sched, struct mu_sched_resource *clone)
+{
+    mu_instance_sort(sched, clone);
+    instances_assign(sched, clone);
+    (void)counts_reset(sched, clone); /* They are for placing only. */
+}
+
 uint32_t
 mu_clone_assign(struct mu_sched *sched, struct mu_sched_resource *clone,
                 bool stops_if_nowhere)
@@ -348,9 +356,7 @@ mu_clone_assign(struct mu_sched *sched, struct mu_sched_resource *clone,
         mu_colocate_add_dependent(sched, clone, found.list.items[i]);
     }
     mu_outline_note_scores(sched, clone, MU_SCORE_CLONE);
-    mu_instance_sort(sched, clone);
-    instances_assign(sched, clone);
-    (void)counts_reset(sched, clone); /* They are for placing only. */
+    mu_clone_assign_instances(sched, clone);
     if (clone->traits->is_promotable) {
         mu_promote_set_roles(sched, clone);
     }

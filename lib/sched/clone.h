@@ -15,6 +15,9 @@ uint32_t mu_clone_assign(struct mu_sched *sched,
                          struct mu_sched_resource *clone,
                          bool stops_if_nowhere);
 
+/* Places the instances of a clone, or the containers of a bundle, and nothing else. */
+void mu_clone_assign_instances(struct mu_sched *sched, struct mu_sched_resource *clone);
+
 /* Makes the actions of the instances and the clone's points of order. */
 void mu_clone_act(struct mu_sched *sched, struct mu_sched_resource *clone);
 

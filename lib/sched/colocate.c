@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/instance.h"
 #include "sched/node_state.h"
@@ -107,8 +108,8 @@ exclude(struct mu_sched *sched, struct mu_colocation *colocation,
 }
 
 /* Adds a colocation; 'colocation' is copied. */
-static void
-colocate_new(struct mu_sched *sched, const struct mu_colocation *colocation)
+void
+mu_colocate_add(struct mu_sched *sched, const struct mu_colocation *colocation)
 {
     struct mu_colocation *made =
         mu_arena_new(sched->arena, struct mu_colocation, 1);
@@ -144,7 +145,7 @@ pair_read(struct mu_sched *sched, const struct mu_config_colocation *config,
     }
     pair->has_influence = influence_read(config, pair->dependent);
     pair->is_explicit = true;
-    colocate_new(sched, pair);
+    mu_colocate_add(sched, pair);
 }
 
 /* Inside a set each member is with the one listed before it; members of a set
@@ -251,6 +252,18 @@ mu_colocate_make(struct mu_sched *sched)
     }
 }
 
+/* Returns what 'resource' inherits colocations from on behalf of 'origin', or null. Those of a
+ * bundle count for the clone inside it only when roles are chosen. */
+static const struct mu_sched_resource *
+outer_of(const struct mu_sched_resource *resource, const struct mu_sched_resource *origin)
+{
+    if (resource->bundle && resource->traits->is_promotable &&
+        (origin == resource ? resource->is_casting : !origin->is_unassigned)) {
+        return resource->bundle;
+    }
+    return resource->parent;
+}
+
 /* Own colocations, those of the group for its first member, those of the
  * clone for every instance. Other members follow the first, unless one before
  * them stays where it is. A group's inner members bind the whole group where a
@@ -281,8 +294,8 @@ this_with_add(struct mu_sched *sched, const struct mu_sched_resource *resource,
     if (is_member) {
         return;
     }
-    if (resource->parent) {
-        this_with_add(sched, resource->parent, origin, found);
+    if (outer_of(resource, origin)) {
+        this_with_add(sched, outer_of(resource, origin), origin, found);
     }
     for (uint32_t i = 0; is_whole && i < resource->children_count; i++) {
         if (resource->children[i] != origin) {
@@ -324,8 +337,8 @@ with_this_add(struct mu_sched *sched, const struct mu_sched_resource *resource,
     if (is_member) {
         return;
     }
-    if (resource->parent) {
-        with_this_add(sched, resource->parent, origin, found);
+    if (outer_of(resource, origin)) {
+        with_this_add(sched, outer_of(resource, origin), origin, found);
     }
     if (resource->kind == MU_RESOURCE_GROUP) {
         for (uint32_t i = 0; i < resource->children_count; i++) {
@@ -349,7 +362,8 @@ mu_colocate_affects(const struct mu_sched_resource *dependent,
                     const struct mu_sched_resource *primary,
                     const struct mu_colocation *colocation, bool is_preview)
 {
-    const struct mu_sched_resource *top = dependent;
+    const struct mu_sched_resource *holder = mu_bundle_role_holder(dependent);
+    const struct mu_sched_resource *top = holder;
 
     while (top->parent) {
         top = top->parent;
@@ -359,16 +373,16 @@ mu_colocate_affects(const struct mu_sched_resource *dependent,
     }
     if (colocation->dependent_role >= MU_ROLE_UNPROMOTED &&
         mu_state_is_clone(top) && top->traits->is_promotable &&
-        !dependent->is_unassigned) {
+        !holder->is_unassigned) {
         return MU_COLOCATE_ROLE;
     }
     if (!is_preview && !dependent->is_unassigned) {
         return MU_COLOCATE_NOTHING;
     }
     if ((colocation->dependent_role != MU_ROLE_UNKNOWN &&
-         colocation->dependent_role != dependent->next_role) ||
+         colocation->dependent_role != holder->next_role) ||
         (colocation->primary_role != MU_ROLE_UNKNOWN &&
-         colocation->primary_role != primary->next_role)) {
+         colocation->primary_role != mu_bundle_role_holder(primary)->next_role)) {
         return MU_COLOCATE_NOTHING;
     }
     return MU_COLOCATE_LOCATION;
@@ -381,14 +395,21 @@ mu_colocate_has_influence(const struct mu_colocation *colocation,
     if (!primary) {
         primary = colocation->primary;
     }
+    if (mu_bundle_is_connection(colocation->dependent) && !primary->is_failed &&
+        primary->running_on.count == 1) {
+        return false; /* It moves without harm: no healthy container moves for its sake. */
+    }
     return colocation->has_influence || primary->running_on.count == 0;
 }
 
-/* Returns the value of the colocation's attribute on 'node'. */
+/* Returns the value of the colocation's attribute on 'node'; null for NONE. */
 static const char *
 colocate_value(struct mu_sched *sched, uint32_t node,
                const struct mu_colocation *colocation)
 {
+    if (node == MU_STATE_NONE) {
+        return NULL;
+    }
     return colocation && colocation->attribute
                ? mu_node_state_attribute(sched, node, colocation->attribute)
                : sched->nodes[node].name;
@@ -428,7 +449,8 @@ scores_apply(struct mu_sched *sched, struct mu_sched_resource *dependent,
         return; /* What runs nowhere is in nobody's way. */
     }
     if (primary->assigned != MU_STATE_NONE) {
-        value = colocate_value(sched, primary->assigned, colocation);
+        value = colocate_value(sched, mu_bundle_colocated_node(sched, primary, primary->assigned),
+                               colocation);
     }
     work = mu_arena_copy(sched->arena, dependent->scores,
                          sched->nodes_count * sizeof(*work));
@@ -442,8 +464,9 @@ scores_apply(struct mu_sched *sched, struct mu_sched_resource *dependent,
             work[i] = mu_score_add(-colocation->score, work[i]);
             continue;
         }
-        is_match =
-            colocate_values_equal(colocate_value(sched, i, colocation), value);
+        is_match = colocate_values_equal(
+            colocate_value(sched, mu_bundle_colocated_node(sched, dependent, i), colocation),
+            value);
         if (is_match && colocation->score < MU_SCORE_INFINITY) {
             work[i] = mu_score_add(colocation->score, work[i]);
         } else if (!is_match && colocation->score >= MU_SCORE_INFINITY) {
@@ -477,14 +500,15 @@ role_apply(struct mu_sched *sched, const struct mu_sched_resource *dependent,
         dependent->assigned == MU_STATE_NONE) {
         return 0;
     }
-    if (!mu_colocate_nodes_match(sched, dependent->assigned, primary->assigned,
-                                 colocation)) {
+    if (!mu_colocate_nodes_match(
+            sched, mu_bundle_colocated_node(sched, dependent, dependent->assigned),
+            mu_bundle_colocated_node(sched, primary, primary->assigned), colocation)) {
         if (colocation->score >= MU_SCORE_INFINITY &&
             colocation->dependent_role == MU_ROLE_PROMOTED) {
             return -MU_SCORE_INFINITY;
         }
     } else if (colocation->primary_role == MU_ROLE_UNKNOWN ||
-               colocation->primary_role == primary->next_role) {
+               colocation->primary_role == mu_bundle_role_holder(primary)->next_role) {
         return colocation->dependent_role == MU_ROLE_UNPROMOTED
                    ? -colocation->score
                    : colocation->score;
@@ -544,9 +568,8 @@ mu_colocate_apply(struct mu_sched *sched, struct mu_sched_resource *dependent,
         }
         break;
     case MU_RESOURCE_CLONE:
-        return mu_instance_colocate(sched, dependent, primary, colocation);
     case MU_RESOURCE_BUNDLE:
-        break;
+        return mu_instance_colocate(sched, dependent, primary, colocation);
     }
     return 0;
 }
@@ -600,8 +623,10 @@ best_matching(struct mu_sched *sched, const struct mu_sched_resource *source,
     int32_t best = -MU_SCORE_INFINITY;
     const char *value;
 
-    if (!colocation->attribute) { /* Only the node itself matches. */
-        return scores[node] != MU_SCORE_ABSENT && scores[node] > best &&
+    if (!colocation->attribute && !mu_state_is_contents(source) &&
+        (!source->traits->has_host_attributes || source->kind == MU_RESOURCE_BUNDLE ||
+         source->bundle)) { /* Only the node itself matches. */
+        return node != MU_STATE_NONE && scores[node] != MU_SCORE_ABSENT && scores[node] > best &&
                        mu_node_state_is_available(&sched->nodes[node])
                    ? scores[node]
                    : best;
@@ -610,8 +635,9 @@ best_matching(struct mu_sched *sched, const struct mu_sched_resource *source,
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (scores[i] != MU_SCORE_ABSENT && scores[i] > best &&
             mu_node_state_is_available(&sched->nodes[i]) &&
-            colocate_values_equal(value,
-                                  colocate_value(sched, i, colocation))) {
+            colocate_values_equal(
+                value,
+                colocate_value(sched, mu_bundle_colocated_node(sched, source, i), colocation))) {
             best = scores[i];
         }
     }
@@ -647,7 +673,8 @@ merge_own(struct mu_sched *sched, const struct mu_sched_resource *source,
         if (scores[i] == MU_SCORE_ABSENT) {
             continue;
         }
-        score = best_matching(sched, source, colocation, i);
+        score = best_matching(sched, source, colocation,
+                              mu_bundle_colocated_node(sched, merge->target, i));
         if (merge->factor < 0.0F && score < 0 &&
             (colocation->primary->stickiness >= -score ||
              !mu_colocate_has_influence(colocation, NULL) ||
@@ -787,12 +814,12 @@ mu_colocate_group(struct mu_sched *sched, struct mu_sched_resource *group)
          i < group->children_count && !group->traits->is_uncolocated; i++) {
         struct mu_sched_resource *member = group->children[i];
 
-        colocate_new(sched, &(struct mu_colocation){
-                                .id = group->id,
-                                .dependent = member,
-                                .primary = group->children[i - 1],
-                                .score = MU_SCORE_INFINITY,
-                                .has_influence = member->traits->is_critical,
-                            });
+        mu_colocate_add(sched, &(struct mu_colocation){
+                                   .id = group->id,
+                                   .dependent = member,
+                                   .primary = group->children[i - 1],
+                                   .score = MU_SCORE_INFINITY,
+                                   .has_influence = member->traits->is_critical,
+                               });
     }
 }

@@ -81,6 +81,9 @@ bool mu_colocate_nodes_match(struct mu_sched *sched, uint32_t a, uint32_t b,
 /* Tells whether any node could take a resource with these scores. */
 bool mu_colocate_has_node(const struct mu_sched *sched, const int32_t *scores);
 
+/* Adds a colocation that the configuration implies; it is copied. */
+void mu_colocate_add(struct mu_sched *sched, const struct mu_colocation *colocation);
+
 /* Adds the colocations that hold a group together. */
 void mu_colocate_group(struct mu_sched *sched, struct mu_sched_resource *group);
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "model/failcount.h"
 #include "sched/action.h"
+#include "sched/remote.h"
 #include "sched/score.h"
 
 /* By name, so that what begins with a name is together. */
@@ -264,6 +265,13 @@ mu_failure_is_too_often(struct mu_sched *sched,
         return false;
     }
     count = mu_failure_count(sched, resource, node, true, NULL);
+    for (size_t i = 0; i < resource->launched.count; i++) {
+        struct mu_sched_resource *inner = resource->launched.items[i];
+
+        if (!mu_remote_is_of_replica(sched, inner)) {
+            count = mu_score_add(count, mu_failure_count(sched, inner, node, true, NULL));
+        }
+    }
     return count > 0 && count >= threshold;
 }
 
@@ -330,7 +338,23 @@ mu_failure_answer(struct mu_sched *sched,
                   const struct mu_sched_resource *resource, uint32_t node,
                   const struct mu_status_op *op)
 {
-    switch (on_fail_find(sched, resource, node, op)) {
+    enum mu_on_fail on_fail = on_fail_find(sched, resource, node, op);
+    bool is_default = on_fail == MU_ON_FAIL_DEFAULT || on_fail == MU_ON_FAIL_RESTART_CONTAINER;
+
+    /* A live cluster judges by itself whether a node without a connection is lost. */
+    if (is_default && mu_remote_is_live(sched, resource) && op->task != MU_OP_TASK_START) {
+        return MU_ANSWER_RESTART;
+    }
+    if (is_default && resource->container) {
+        return MU_ANSWER_RESTART_CONTAINER;
+    }
+    /* A start or probe that fails has had no connection to lose. */
+    if (mu_remote_is_of_machine(resource) && !mu_remote_is_live(sched, resource) &&
+        (is_default || !resource->is_managed) && op->task != MU_OP_TASK_START &&
+        (op->task != MU_OP_TASK_MONITOR || op->key.interval_ms > 0)) {
+        return resource->is_managed ? MU_ANSWER_RESET_REMOTE : MU_ANSWER_STOP;
+    }
+    switch (on_fail) {
     case MU_ON_FAIL_IGNORE:
         return MU_ANSWER_IGNORE;
     case MU_ON_FAIL_BLOCK:
@@ -338,7 +362,6 @@ mu_failure_answer(struct mu_sched *sched,
     case MU_ON_FAIL_STOP:
         return MU_ANSWER_STOP;
     case MU_ON_FAIL_RESTART:
-    case MU_ON_FAIL_RESTART_CONTAINER:
         return MU_ANSWER_RESTART;
     case MU_ON_FAIL_DEMOTE:
         return MU_ANSWER_DEMOTE;
@@ -346,6 +369,7 @@ mu_failure_answer(struct mu_sched *sched,
         return MU_ANSWER_STANDBY;
     case MU_ON_FAIL_FENCE:
         return sched->is_fencing_enabled ? MU_ANSWER_FENCE : MU_ANSWER_STOP;
+    case MU_ON_FAIL_RESTART_CONTAINER:
     case MU_ON_FAIL_DEFAULT:
         break;
     }

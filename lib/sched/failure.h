@@ -14,6 +14,8 @@ enum mu_answer {
     MU_ANSWER_IGNORE,
     MU_ANSWER_DEMOTE,
     MU_ANSWER_RESTART,
+    MU_ANSWER_RESET_REMOTE, /* Of a connection: its node is fenced. */
+    MU_ANSWER_RESTART_CONTAINER,
     MU_ANSWER_BAN, /* Away from this node. */
     MU_ANSWER_BLOCK,
     MU_ANSWER_STOP,

@@ -10,6 +10,7 @@
 #include "sched/node_state.h"
 #include "sched/notify.h"
 #include "sched/order.h"
+#include "sched/remote.h"
 
 /* While everything is unmanaged nobody is shot. */
 static bool
@@ -19,7 +20,7 @@ has_managed(const struct mu_sched *sched)
         const struct mu_sched_resource *resource = sched->resources.items[i];
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->is_managed &&
-            !resource->is_blocked) {
+            !resource->is_blocked && !resource->is_restored) {
             return true;
         }
     }
@@ -56,12 +57,18 @@ fence_get(struct mu_sched *sched, uint32_t node)
         found->fence->is_fence_off =
             action && mu_text_casecmp(action, "off") == 0;
         flight_mark_fence(sched, found->fence);
-        if (sched->annotator && found->unclean_cause) {
-            mu_explain_cause(sched, found->fence,
-                             mu_phrase_translate(sched->arena, found->unclean_cause));
-        }
+    }
+    if (sched->annotator && found->unclean_cause) {
+        mu_explain_cause(sched, found->fence,
+                         mu_phrase_translate(sched->arena, found->unclean_cause));
     }
     return found->fence;
+}
+
+void
+mu_fence_before(struct mu_sched *sched, uint32_t node, struct mu_sched_action *action)
+{
+    (void)mu_order_edge(sched, fence_get(sched, node), action, MU_ORDER_FIRST_IMPLIES_THEN);
 }
 
 /* A migration goes before the start that it stands for. */
@@ -111,10 +118,11 @@ starts_order(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+/* The fencing of a guest is the stop of a resource: everything waits for that. */
 static bool
-requires_fencing(const struct mu_sched_resource *resource)
+requires_fencing(const struct mu_sched_resource *resource, const struct mu_sched_node *target)
 {
-    return resource->traits->requires == MU_REQUIRES_FENCING ||
+    return target->is_guest || resource->traits->requires == MU_REQUIRES_FENCING ||
            resource->traits->requires == MU_REQUIRES_UNFENCING;
 }
 
@@ -136,8 +144,11 @@ stops_imply(struct mu_sched *sched, struct mu_sched_resource *resource,
         action->flags |= MU_FLAG_PSEUDO | MU_FLAG_RUNNABLE;
         mu_explain_follow(sched, action, fence, NULL, false);
         mu_notify_after_fencing(sched, action, fence);
-        if (requires_fencing(resource)) {
-            (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
+        if (requires_fencing(resource, &sched->nodes[fence->node])) {
+            /* In a bundle that could close a loop; the stop of its clone comes before anyway. */
+            if (!mu_state_is_contents(resource)) {
+                (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
+            }
             if (parent_stop && parent_stop != action) {
                 (void)mu_order_edge(sched, fence, parent_stop,
                                     MU_ORDER_ORDERED);
@@ -160,11 +171,40 @@ demotes_imply(struct mu_sched *sched, struct mu_sched_resource *resource,
         node = &sched->nodes[action->node];
         if (!node->is_online || node->is_unclean || resource->is_failed) {
             action->flags |= MU_FLAG_PSEUDO | MU_FLAG_RUNNABLE;
-            if (requires_fencing(resource)) {
+            if (requires_fencing(resource, &sched->nodes[fence->node]) && !resource->bundle) {
                 (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
             }
         }
     }
+}
+
+/* Tells whether the starts of 'resource' have to wait for the fencing of 'target'. In a live
+ * cluster one remote node holds up only what may be active there, and no node a connection. */
+static bool
+may_be_on(const struct mu_sched *sched, struct mu_sched_resource *resource,
+          const struct mu_sched_node *target)
+{
+    const struct mu_sched_resource *top = mu_state_top(resource);
+    enum mu_discovery discovery =
+        resource->discovery ? (enum mu_discovery)resource->discovery[target->index]
+                            : MU_DISCOVERY_ALWAYS;
+
+    if (mu_remote_is_live(sched, resource)) {
+        return false;
+    }
+    if (!target->is_live) {
+        return true;
+    }
+    if (resource->is_fence_device || resource->guest_node != MU_STATE_NONE) {
+        return top->fenced_on == target->index + 1;
+    }
+    if (top->fenced_on == target->index + 1) {
+        return true;
+    }
+    return target->discovers && !is_known(resource, target->index) &&
+           (resource->has_exclusive_discovery || top->has_exclusive_discovery
+                ? discovery == MU_DISCOVERY_EXCLUSIVE
+                : discovery != MU_DISCOVERY_NEVER);
 }
 
 /* Groups in clones are the deepest: the recursion is three deep. */
@@ -176,9 +216,91 @@ resource_order(struct mu_sched *sched, struct mu_sched_resource *resource,
         resource_order(sched, resource->children[i], fence);
     }
     if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->is_managed) {
-        starts_order(sched, resource, fence);
+        if (may_be_on(sched, resource, &sched->nodes[fence->node])) {
+            starts_order(sched, resource, fence);
+        }
         stops_imply(sched, resource, fence);
         demotes_imply(sched, resource, fence);
+    }
+}
+
+static void
+resources_order(struct mu_sched *sched, struct mu_sched_action *fence)
+{
+    const struct mu_sched_node *target = &sched->nodes[fence->node];
+
+    for (size_t i = 0; i < target->running.count; i++) {
+        mu_state_top(target->running.items[i])->fenced_on = fence->node + 1;
+    }
+    for (size_t i = 0; i < sched->top.count; i++) {
+        resource_order(sched, sched->top.items[i], fence);
+    }
+}
+
+/* Pacemaker takes nodes in the order of their names. A guest that comes before its host does not
+ * see the host's fencing, and waits for the stop that it implies: later, but as safe. */
+static bool
+is_host_known(const struct mu_sched *sched, const struct mu_sched_node *guest, uint32_t host)
+{
+    return !(sched->flags & MU_SCHED_BARE) ||
+           mu_text_natural_cmp(sched->nodes[host].name, guest->name) < 0;
+}
+
+/* What cannot be stopped on a remote node, nor by fencing it, must not start elsewhere. */
+static void
+actions_block(const struct mu_sched_node *node)
+{
+    for (size_t i = 0; i < node->running.count; i++) {
+        for (struct mu_sched_action *action = node->running.items[i]->actions; action;
+             action = action->next) {
+            if (action->node == node->index) {
+                mu_action_clear(action, MU_FLAG_RUNNABLE);
+            }
+        }
+    }
+}
+
+/* A point of order: the container has been stopped, or its host fenced. */
+static void
+guest_fence(struct mu_sched *sched, struct mu_sched_node *guest)
+{
+    const uint32_t flags = MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_FIRST_IMPLIES_THEN;
+    const struct mu_sched_resource *container = guest->connection->container;
+    struct mu_sched_action *stop = mu_action_find(container, mu_key(MU_VERB_STOP), MU_STATE_NONE);
+    struct mu_sched_action *fence = fence_get(sched, guest->index);
+
+    fence->flags |= MU_FLAG_PSEUDO | MU_FLAG_RUNNABLE;
+    fence->is_fence_off = !mu_action_find(container, mu_key(MU_VERB_START), MU_STATE_NONE);
+    fence->name = mu_text_make(sched->arena, "stonith-%s-%s", guest->name,
+                               fence->is_fence_off ? "off" : "reboot");
+    mu_action_require(fence);
+    if (!guest->unclean_cause) {
+        mu_explain_cause(sched, fence, "the resource that runs the node has failed or is lost");
+    }
+    if (stop && mu_action_has(stop, MU_FLAG_PSEUDO) && stop->node != MU_STATE_NONE &&
+        sched->nodes[stop->node].fence && is_host_known(sched, guest, stop->node)) {
+        (void)mu_order_edge(sched, sched->nodes[stop->node].fence, fence, flags);
+    } else if (stop) {
+        (void)mu_order_edge(sched, stop, fence, flags);
+    } else {
+        /* Its history may only have been cleaned up: the connection's stop waits for probes. */
+        stop = mu_action_find(guest->connection, mu_key(MU_VERB_STOP), MU_STATE_NONE);
+        if (stop) {
+            (void)mu_order_edge(sched, stop, fence, MU_ORDER_NEEDED);
+        }
+    }
+    resources_order(sched, fence);
+}
+
+static void
+guests_fence(struct mu_sched *sched)
+{
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        struct mu_sched_node *node = &sched->nodes[i];
+
+        if (node->is_guest && node->needs_reset && mu_node_state_may_fence(sched, i)) {
+            guest_fence(sched, node);
+        }
     }
 }
 
@@ -242,7 +364,8 @@ delays_set(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
-        if (node->fence && !node->is_online && node->priority == highest) {
+        if (node->fence && !node->is_remote && !node->is_online &&
+            node->priority == highest) {
             node->fence->fence_delay_ms = delay_ms;
         }
     }
@@ -259,16 +382,14 @@ mu_fence_run(struct mu_sched *sched)
         struct mu_sched_node *node = &sched->nodes[i];
         struct mu_sched_action *action;
 
-        if (node->is_remote) {
+        if (node->is_guest) {
             continue;
         }
         if (may_fence && node->is_unclean &&
             mu_node_state_may_fence(sched, i)) {
             action = fence_get(sched, i);
             mu_action_require(action);
-            for (size_t j = 0; j < sched->top.count; j++) {
-                resource_order(sched, sched->top.items[j], action);
-            }
+            resources_order(sched, action);
             if (i == sched->coordinator) {
                 coordinator_down = action;
                 continue;
@@ -280,7 +401,9 @@ mu_fence_run(struct mu_sched *sched)
                     MU_ORDER_ORDERED);
             }
             *mu_vec_add(sched->arena, &sched->fences) = action;
-        } else if (node->is_online && node->is_shutting_down) {
+        } else if (node->is_remote && node->is_unclean) {
+            actions_block(node);
+        } else if (node->is_online && node->is_shutting_down && !node->is_remote) {
             action = shutdown_make(sched, i);
             if (i == sched->coordinator) {
                 coordinator_down = action;
@@ -288,6 +411,9 @@ mu_fence_run(struct mu_sched *sched)
                 *mu_vec_add(sched->arena, &shutdowns) = action;
             }
         }
+    }
+    if (may_fence) {
+        guests_fence(sched);
     }
     delays_set(sched);
     if (!coordinator_down) {
@@ -334,7 +460,7 @@ is_unfenced(struct mu_sched *sched, uint32_t node)
 static bool
 is_usable(const struct mu_sched_node *node)
 {
-    return !node->is_remote && node->is_online && !node->is_unclean &&
+    return node->is_online && !node->is_unclean &&
            !node->is_shutting_down;
 }
 
@@ -354,7 +480,7 @@ mu_fence_unfence_before(struct mu_sched *sched,
                         const struct mu_sched_resource *resource, uint32_t node,
                         struct mu_sched_action *action, uint32_t flags)
 {
-    if (!sched->has_unfencing || sched->nodes[node].is_remote ||
+    if (!sched->has_unfencing ||
         (!resource->is_fence_device &&
          resource->traits->requires != MU_REQUIRES_UNFENCING)) {
         return;
@@ -377,8 +503,7 @@ mu_fence_unfence_order(struct mu_sched *sched,
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         struct mu_sched_action *unfence;
 
-        if (resource->scores[i] == MU_SCORE_ABSENT ||
-            sched->nodes[i].is_remote) {
+        if (resource->scores[i] == MU_SCORE_ABSENT) {
             continue;
         }
         unfence = unfence_get(sched, i);

@@ -16,6 +16,9 @@
 /* Makes fencing and shutdown actions with their orderings. */
 void mu_fence_run(struct mu_sched *sched);
 
+/* Makes 'action' wait for the fencing of 'node', should that be fenced. */
+void mu_fence_before(struct mu_sched *sched, uint32_t node, struct mu_sched_action *action);
+
 /* Makes 'action' of 'resource' on 'node' wait for the unfencing of the node,
  * if it needs that; 'flags' are MU_ORDER_*. A node that never was unfenced is
  * unfenced for it. */

@@ -11,9 +11,11 @@
 #include "sched/change.h"
 #include "sched/explain.h"
 #include "sched/failure.h"
+#include "sched/fence.h"
 #include "sched/location.h"
 #include "sched/node_state.h"
 #include "sched/recurring.h"
+#include "sched/remote.h"
 #include "sched/score.h"
 #include "sched/setup.h"
 
@@ -214,6 +216,10 @@ failcount_clear(struct mu_history *history, const char *why)
         history->sched, history->resource, history->node);
 
     mu_explain_cause(history->sched, action, why);
+    if (history->resource->traits->reconnect_ms > 0 && history->sched->is_fencing_enabled &&
+        history->resource->remote_node != MU_STATE_NONE) {
+        mu_fence_before(history->sched, history->resource->remote_node, action);
+    }
     return action;
 }
 
@@ -232,6 +238,20 @@ parameters_changed(struct mu_history *history)
                         history->op) > MU_CHANGE_UNKNOWN;
 }
 
+/* The failure of a connection is what has its node fenced. */
+static bool
+awaits_fencing(const struct mu_history *history)
+{
+    const struct mu_sched_resource *resource = history->resource;
+    const struct mu_sched_node *remote =
+        resource->remote_node == MU_STATE_NONE ? NULL
+                                               : &history->sched->nodes[resource->remote_node];
+
+    return remote && !remote->is_live && !remote->status->is_fenced &&
+           resource->traits->reconnect_ms > 0 && history->sched->is_fencing_enabled &&
+           history->op->task == MU_OP_TASK_MONITOR && history->op->key.interval_ms > 0;
+}
+
 /* Tells whether the result is too old to count as a failure, and schedules
  * that the fail count is cleared when nothing speaks for it any more. */
 static bool
@@ -244,13 +264,13 @@ failure_is_expired(struct mu_history *history)
     int32_t fresh_count = 0;
 
     if (resource->failure_timeout_ms > 0 && op->last_change_ms > 0) {
-        is_expired =
-            sched->now_ms >= op->last_change_ms + resource->failure_timeout_ms;
+        is_expired = sched->now_ms >= op->last_change_ms + resource->failure_timeout_ms &&
+                     !awaits_fencing(history);
         fresh_count =
             mu_failure_count(sched, resource, history->node, true, NULL);
         if (resource->failure_timeout_ms == 0) {
             is_expired = false; /* The failure blocks the resource. */
-        } else if (!is_expired && op->rc != op->expected_rc) {
+        } else if (!is_expired && op->rc != op->expected_rc && !awaits_fencing(history)) {
             sched->next_change = mu_instant_min(
                 sched->next_change,
                 mu_instant_after((struct mu_instant){op->last_change_ms},
@@ -265,6 +285,8 @@ failure_is_expired(struct mu_history *history)
         } else {
             is_expired = false;
         }
+    } else if (is_expired && op->is_failure && resource->traits->reconnect_ms > 0) {
+        failcount_clear(history, "its reconnect_interval has passed");
     }
     if (!is_expired && op->is_failure && parameters_changed(history)) {
         mu_explain_changed(history->sched, failcount_clear(history, NULL),
@@ -633,6 +655,18 @@ multiply_active(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
 }
 
+/* What runs in a guest counts for its host too. */
+static void
+priority_add(struct mu_sched *sched, struct mu_sched_node *node, int32_t priority)
+{
+    const struct mu_sched_resource *container = node->is_guest ? node->connection->container : NULL;
+
+    node->priority += priority;
+    for (size_t i = 0; container && i < container->running_on.count; i++) {
+        sched->nodes[container->running_on.items[i]].priority += priority;
+    }
+}
+
 void
 mu_history_add_active(struct mu_sched *sched,
                       struct mu_sched_resource *resource, uint32_t node,
@@ -645,9 +679,8 @@ mu_history_add_active(struct mu_sched *sched,
     if (resource->kind == MU_RESOURCE_PRIMITIVE) {
         *mu_vec_add(sched->arena, &sched->nodes[node].running) = resource;
         if (resource->priority != 0 && !has_failed) {
-            sched->nodes[node].priority +=
-                resource->priority +
-                (resource->role == MU_ROLE_PROMOTED ? 1 : 0);
+            priority_add(sched, &sched->nodes[node],
+                         resource->priority + (resource->role == MU_ROLE_PROMOTED ? 1 : 0));
         }
         if (sched->nodes[node].is_in_maintenance) {
             resource->is_managed = false;
@@ -740,7 +773,8 @@ migrate_read_to_done(struct mu_history *history)
         }
         return;
     }
-    if (is_online(&move, move.target) && is_unknown_on(&move, move.target)) {
+    if (is_online(&move, move.target) && is_unknown_on(&move, move.target) &&
+        !mu_remote_is_live(history->sched, resource)) {
         return; /* A probe will tell. */
     }
     if (is_active_on_target) {
@@ -764,6 +798,13 @@ failure_clear(struct mu_history *history)
     case MU_ANSWER_FENCE:
     case MU_ANSWER_STANDBY:
         break;
+    case MU_ANSWER_RESET_REMOTE:
+        if (history->resource->traits->reconnect_ms == 0) {
+            history->answer = MU_ANSWER_IGNORE;
+            history->resource->next_role = MU_ROLE_UNKNOWN;
+        }
+        break;
+    case MU_ANSWER_RESTART_CONTAINER:
     case MU_ANSWER_IGNORE:
     case MU_ANSWER_DEMOTE:
     case MU_ANSWER_RESTART:
@@ -912,7 +953,8 @@ failure_note(struct mu_history *history, enum mu_answer answer)
     } else if (resource->role < MU_ROLE_STARTED) {
         mu_history_set_active(resource);
     }
-    if (answer == MU_ANSWER_STOP) {
+    if (answer == MU_ANSWER_STOP ||
+        (answer == MU_ANSWER_RESET_REMOTE && resource->traits->reconnect_ms > 0)) {
         struct mu_sched_resource *clone = mu_state_clone_of(resource);
 
         if (resource->next_role < MU_ROLE_STOPPED) {
@@ -936,6 +978,7 @@ op_failed(struct mu_history *history)
                                          .op = history->op};
     struct mu_sched *sched = history->sched;
     struct mu_sched_resource *resource = history->resource;
+    const struct mu_sched_node *node = &sched->nodes[history->node];
     struct mu_sched_resource *banned =
         resource->is_unique ? resource : mu_state_top(resource);
     enum mu_answer answer =
@@ -947,6 +990,16 @@ op_failed(struct mu_history *history)
         }
         mu_score_give(sched, banned, history->node, -MU_SCORE_INFINITY, &hard);
         failure_note(history, answer);
+        return;
+    }
+    if (history->status == MU_OP_STATUS_NOT_CONNECTED && node->connection &&
+        node->connection->is_managed && !node->is_live) {
+        node->connection->is_failed = true;
+    }
+    if (answer == MU_ANSWER_RESTART_CONTAINER && history->op->task == MU_OP_TASK_STOP) {
+        op_done(history, history->op->expected_rc); /* The container's stop will see to it. */
+        resource->is_failure_ignored = true;
+        history->answer = history->answer <= MU_ANSWER_RESTART ? answer : history->answer;
         return;
     }
     if (answer == MU_ANSWER_IGNORE) {
@@ -1101,6 +1154,17 @@ answer_apply(struct mu_history *history, enum mu_answer answer)
                                true);
         }
         break;
+    case MU_ANSWER_RESET_REMOTE:
+        resource->is_failed = true;
+        mu_remote_reset(sched, resource);
+        if (resource->role > MU_ROLE_STOPPED) {
+            (void)mu_action_of(sched, resource, MU_VERB_STOP, history->node, true);
+        }
+        break;
+    case MU_ANSWER_RESTART_CONTAINER:
+        resource->is_failed = true;
+        resource->container->must_restart = true;
+        break;
     case MU_ANSWER_DEMOTE:
         resource->is_failed = true;
         resource->is_demote_on_fail = true;
@@ -1127,6 +1191,24 @@ active_apply(struct mu_history *history, enum mu_answer answer)
     }
 }
 
+/* 'resource' is recorded as active on a node that is offline. */
+static void
+stranded_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
+               struct mu_sched_node *node)
+{
+    if (node->is_guest) {
+        resource->is_failed = true;
+    } else if (!sched->is_fencing_enabled) {
+        return;
+    } else if (node->connection && !node->connection->is_failed && !node->is_live) {
+        node->is_unseen = true; /* It is not fenced if its connection can be restored. */
+    }
+    /* Frozen: the cause is stored in the replicated state. */
+    mu_node_state_set_unclean(
+        sched, node->index,
+        mu_text_make(sched->arena, "%s is thought to be active there", resource->id));
+}
+
 /* Draws the conclusions once all operations were replayed. */
 static void
 state_apply(struct mu_history *history)
@@ -1140,13 +1222,8 @@ state_apply(struct mu_history *history)
         mu_history_add_known(resource, history->node);
     }
     if (resource->role > MU_ROLE_STOPPED && !node->is_online &&
-        !node->is_in_maintenance && resource->is_managed &&
-        sched->is_fencing_enabled) {
-        /* Frozen: the cause is stored in the replicated state. */
-        mu_node_state_set_unclean(
-            sched, history->node,
-            mu_text_make(sched->arena, "%s is thought to be active there",
-                         resource->id));
+        !node->is_in_maintenance && resource->is_managed) {
+        stranded_apply(sched, resource, node);
     }
     if (node->is_unclean) {
         answer = MU_ANSWER_IGNORE; /* Fencing deals with everything. */
@@ -1162,6 +1239,10 @@ state_apply(struct mu_history *history)
                 stop->flags |= MU_FLAG_OPTIONAL;
             }
         }
+    }
+    if (resource->is_failed && resource->remote_node != MU_STATE_NONE &&
+        sched->nodes[resource->remote_node].is_unclean) {
+        sched->nodes[resource->remote_node].is_unseen = false; /* A new attempt does not save it. */
     }
     if (resource->role == MU_ROLE_STOPPED &&
         resource->migrate_source == history->node &&
@@ -1196,6 +1277,28 @@ target_role_apply(struct mu_sched_resource *resource)
     }
 }
 
+/* Tells whether 'known', of which the plan has no resource, is not to be stopped for that. */
+static bool
+is_left_alone(const struct mu_sched *sched, const struct mu_status_resource *known)
+{
+    uint32_t config = mu_config_find_resource(sched->config, known->id);
+
+    if (sched->status->is_without_remote) {
+        return mu_config_is_connection(known->provider, known->type) ||
+               mu_config_only_keeps(sched->config, known->id);
+    }
+    return config != MU_CONFIG_NONE && !sched->by_config[config];
+}
+
+/* A member of a live cluster that is lost or to be fenced holds no connection that counts: the
+ * next one takes it away from it. */
+static bool
+is_cut_off(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+           const struct mu_sched_node *member)
+{
+    return mu_remote_is_live(sched, resource) && (!mu_state_is_well(member) || member->is_held);
+}
+
 static void
 resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
 {
@@ -1209,12 +1312,14 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
     }
     history.resource = mu_setup_find_known(sched, node, known, at);
     if (!history.resource) {
-        if (known->ops_count == 0 ||
-            mu_config_is_connection(known->provider, known->type) ||
-            mu_config_only_keeps(sched->config, known->id)) {
+        if (known->ops_count == 0 || is_left_alone(sched, known)) {
             return;
         }
         history.resource = mu_setup_removed(sched, known);
+        mu_remote_link_removed(sched, history.resource, known);
+    }
+    if (is_cut_off(sched, history.resource, &sched->nodes[node])) {
+        return;
     }
     if (sched->options->shutdown_lock && known->shutdown_lock_ms != 0) {
         mu_location_read_lock(sched, node, history.resource, known);
@@ -1245,34 +1350,72 @@ node_replay(struct mu_sched *sched, uint32_t node)
     }
 }
 
+/* Replays the nodes of 'order' that can be judged by now; with 'is_last' all that are left.
+ * Returns whether there were any. */
+static bool
+nodes_replay(struct mu_sched *sched, uint32_t *order, bool is_last)
+{
+    bool is_any = false;
+
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        struct mu_sched_node *node = order[i] == MU_STATE_NONE ? NULL : &sched->nodes[order[i]];
+
+        if (!node || (!node->status->is_seen && !node->is_live)) {
+            continue;
+        }
+        if (node->is_remote) {
+            /* A live cluster has the whole history of a connection read before its node. */
+            bool is_due = is_last ? sched->is_fencing_enabled || node->is_live
+                                  : !node->is_live && mu_remote_is_ready(sched, node);
+
+            if (!is_due || !sched->has_remote) {
+                continue;
+            }
+            mu_remote_judge(sched, node);
+        } else if (!node->is_online && !sched->is_fencing_enabled &&
+                   !sched->options->shutdown_lock) {
+            continue; /* Without fencing a node that is down runs nothing. */
+        }
+        node_replay(sched, order[i]);
+        order[i] = MU_STATE_NONE;
+        is_any = true;
+    }
+    return is_any;
+}
+
+static int
+listed_cmp(const void *a, const void *b)
+{
+    uint64_t left = *(const uint64_t *)a;
+    uint64_t right = *(const uint64_t *)b;
+
+    return (left > right) - (left < right);
+}
+
 void
 mu_history_run(struct mu_sched *sched)
 {
-    uint32_t *order =
-        mu_arena_new(sched->arena, uint32_t, sched->nodes_count + 1);
+    uint64_t *keys = mu_arena_new(sched->arena, uint64_t, sched->nodes_count + 1);
+    uint32_t *order = mu_arena_new(sched->arena, uint32_t, sched->nodes_count + 1);
 
+    /* The containers of a live cluster's guests may be on machines, so guests come last. */
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        uint32_t at = i;
+        const struct mu_sched_node *node = &sched->nodes[i];
 
-        while (at > 0 && sched->nodes[order[at - 1]].status->listed >
-                             sched->nodes[i].status->listed) {
-            order[at] = order[at - 1];
-            at--;
-        }
-        order[at] = i;
+        keys[i] = (uint64_t)(node->is_live && node->is_guest) << 63 |
+                  (uint64_t)node->status->listed << 24 | i;
     }
+    qsort(keys, sched->nodes_count, sizeof(*keys), listed_cmp);
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        struct mu_sched_node *node = &sched->nodes[order[i]];
-
-        /* Without fencing a node that is down runs nothing. */
-        if (!node->is_remote && node->status->is_seen &&
-            (node->is_online || sched->is_fencing_enabled ||
-             sched->options->shutdown_lock)) {
-            node_replay(sched, order[i]);
-        }
+        order[i] = (uint32_t)(keys[i] & 0xffffff);
     }
+    mu_remote_presume(sched);
+    while (nodes_replay(sched, order, false) && sched->has_remote) {
+    }
+    (void)nodes_replay(sched, order, true);
     /* What no history speaks of still has a wanted role. */
     for (size_t i = 0; i < sched->resources.count; i++) {
         target_role_apply(sched->resources.items[i]);
     }
+    mu_remote_conclude(sched);
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/implied.h"
 
+#include "sched/colocate.h"
 #include "sched/fence.h"
 #include "sched/instance.h"
 #include "sched/order.h"
 #include "sched/place.h"
+#include "sched/remote_place.h"
 
 /* Whose step it is. */
 enum who {
@@ -29,6 +31,9 @@ enum {
     REST = 1 << 9, /* ... or it is not. */
     CHAINED = 1 << 10, /* It follows the one before it, ... */
     LOOSE = 1 << 11,   /* ... or the members are in no order. */
+    CONTENTS = 1 << 13, /* The clone inside a bundle, with the bundle. */
+    INSIDE = 1 << 14,   /* An instance of that clone, with the bundle. */
+    ADDRESS = 1 << 15,  /* A container (PART), with its address (LAST). */
     GAP = 1 << 12,     /* It is active, and the one before it is not. */
 };
 
@@ -144,6 +149,22 @@ static const struct rule {
      MU_ORDER_ORDERED},
     {ROLE | CHAINED, PART, MU_VERB_DEMOTE, LAST, MU_VERB_DEMOTE,
      MU_ORDER_ORDERED},
+
+    {INSIDE, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP, MU_ORDER_THEN_GRAPHS_FIRST},
+    {ADDRESS, LAST, MU_VERB_START, PART, MU_VERB_START, MU_ORDER_UNRUNNABLE_BLOCKS},
+    {ADDRESS, PART, MU_VERB_STOP, LAST, MU_VERB_STOP, MU_ORDER_THEN_IMPLIES_FIRST},
+    {CONTENTS, WHOLE, MU_VERB_START, PART, MU_VERB_START, MU_ORDER_THEN_GRAPHS_FIRST},
+    {CONTENTS, PART, MU_VERB_RUNNING, WHOLE, MU_VERB_RUNNING, MU_ORDER_FIRST_GRAPHS_THEN},
+    {CONTENTS, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP, MU_ORDER_THEN_GRAPHS_FIRST},
+    {CONTENTS, PART, MU_VERB_STOPPED, WHOLE, MU_VERB_STOPPED, MU_ORDER_FIRST_GRAPHS_THEN},
+    {CONTENTS | PROMOTABLE, WHOLE, MU_VERB_DEMOTE, PART, MU_VERB_DEMOTE,
+     MU_ORDER_THEN_GRAPHS_FIRST},
+    {CONTENTS | PROMOTABLE, PART, MU_VERB_DEMOTED, WHOLE, MU_VERB_DEMOTED,
+     MU_ORDER_FIRST_GRAPHS_THEN},
+    {CONTENTS | PROMOTABLE, WHOLE, MU_VERB_PROMOTE, PART, MU_VERB_PROMOTE,
+     MU_ORDER_THEN_GRAPHS_FIRST},
+    {CONTENTS | PROMOTABLE, PART, MU_VERB_PROMOTED, WHOLE, MU_VERB_PROMOTED,
+     MU_ORDER_FIRST_GRAPHS_THEN},
 };
 
 /* Adds what the rules say of 'who' (WHO_COUNT of them) when 'facts' hold. */
@@ -182,6 +203,7 @@ primitive_order(struct mu_sched *sched, struct mu_sched_resource *resource)
         rules_apply(sched, who, PRIMITIVE | (has_roles ? PROMOTABLE : 0));
         mu_fence_unfence_order(sched, resource);
         mu_place_order(sched, resource);
+        mu_remote_place_constrain(sched, resource);
     }
 }
 
@@ -245,6 +267,36 @@ clone_order(struct mu_sched *sched, struct mu_sched_resource *clone)
     }
 }
 
+/* Its addresses, connections and contents get their own orderings as top-level resources. */
+static void
+bundle_order(struct mu_sched *sched, struct mu_sched_resource *bundle)
+{
+    struct mu_sched_resource *who[WHO_COUNT] = {[WHOLE] = bundle};
+
+    for (uint32_t i = 0; i < bundle->children_count; i++) {
+        const struct mu_sched_replica *replica = &bundle->replicas[i];
+
+        who[PART] = replica->container;
+        who[LAST] = replica->address;
+        primitive_order(sched, replica->container);
+        rules_apply(sched, who, INSTANCE | ADDRESS);
+        who[PART] = replica->instance;
+        rules_apply(sched, who, INSIDE);
+        if (replica->address) {
+            mu_colocate_add(sched, &(struct mu_colocation){.id = bundle->id,
+                                                           .dependent = replica->address,
+                                                           .primary = replica->container,
+                                                           .score = MU_SCORE_INFINITY,
+                                                           .has_influence = true});
+        }
+    }
+    who[PART] = bundle->contents;
+    if (bundle->contents) {
+        rules_apply(sched, who,
+                    CONTENTS | (bundle->contents->traits->is_promotable ? PROMOTABLE | ROLES : 0));
+    }
+}
+
 void
 mu_implied_run(struct mu_sched *sched)
 {
@@ -262,6 +314,7 @@ mu_implied_run(struct mu_sched *sched)
             clone_order(sched, resource);
             break;
         case MU_RESOURCE_BUNDLE:
+            bundle_order(sched, resource);
             break;
         }
     }

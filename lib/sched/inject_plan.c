@@ -21,6 +21,7 @@ struct course {
     const struct mu_plan *plan;
     struct mu_status *status;
     struct rows *nodes;
+    uint32_t *by_config; /* Configured node to index in 'status', or NONE. */
     struct mu_params_cache *params;
     int32_t next_call_id;
 };
@@ -64,6 +65,7 @@ static void
 rows_read(struct course *course)
 {
     const struct mu_status *old = course->snapshot->status;
+    uint32_t configured = course->snapshot->config->nodes_count;
     struct mu_status *status = mu_arena_new(course->arena, struct mu_status, 1);
 
     *status = *old;
@@ -75,9 +77,14 @@ rows_read(struct course *course)
                                  old->nodes_count + 1);
     course->nodes =
         mu_arena_new(course->arena, struct rows, old->nodes_count + 1);
+    course->by_config = mu_arena_new(course->arena, uint32_t, configured + 1);
+    memset(course->by_config, 0xff, configured * sizeof(*course->by_config));
     for (uint32_t i = 0; i < old->nodes_count; i++) {
         const struct mu_status_node *node = &old->nodes[i];
 
+        if (node->config_node < configured) {
+            course->by_config[node->config_node] = i;
+        }
         status->nodes[i] = *node;
         for (uint32_t k = 0; k < node->resources_count; k++) {
             const struct mu_status_resource *row = &node->resources[k];
@@ -328,12 +335,74 @@ act_on_node(struct course *course, const struct mu_action *action)
     }
 }
 
+/* A connection that has started or stopped takes its node with it. */
+static void
+connection_act(struct course *course, const struct mu_action *action)
+{
+    const struct mu_config *config = course->snapshot->config;
+    uint32_t remote = action->primitive == MU_PLAN_NONE
+                          ? MU_CONFIG_NONE
+                          : config->resources[action->primitive].remote_node;
+    uint32_t index = remote == MU_CONFIG_NONE ? MU_PLAN_NONE : course->by_config[remote];
+    struct mu_status_node *node = index == MU_PLAN_NONE ? NULL : &course->status->nodes[index];
+    bool is_live = node && node->remote_state != MU_REMOTE_STATE_UNSET;
+
+    if (node && action->task == MU_TASK_START) {
+        node->is_seen = true;
+        node->is_fenced = false;
+        if (is_live && node->remote_state != MU_REMOTE_STATE_UNCLEAN) {
+            node->remote_state = MU_REMOTE_STATE_ONLINE;
+        }
+    } else if (is_live && action->task == MU_TASK_STOP &&
+               node->remote_state == MU_REMOTE_STATE_ONLINE &&
+               course->plan->nodes_before[index].is_online &&
+               !course->plan->nodes_after[index].is_online) {
+        node->remote_state = MU_REMOTE_STATE_DOWN;
+    }
+}
+
+static void
+node_fence(struct course *course, uint32_t index)
+{
+    struct mu_status_node *node = &course->status->nodes[index];
+
+    course->nodes[index].items.count = 0;
+    node_end(course, index);
+    node->is_fenced = node->is_remote;
+}
+
+/* A container that stops, unless it has migrated, takes its guest with it. */
+static void
+container_act(struct course *course, const struct mu_action *action)
+{
+    const struct mu_config *config = course->snapshot->config;
+    uint32_t guest = action->primitive == MU_PLAN_NONE
+                         ? MU_CONFIG_NONE
+                         : config->resources[action->primitive].guest_node;
+    uint32_t index = guest == MU_CONFIG_NONE ? MU_PLAN_NONE : course->by_config[guest];
+
+    if (index == MU_PLAN_NONE || action->task != MU_TASK_STOP ||
+        course->status->nodes[index].remote_state == MU_REMOTE_STATE_UNSET) {
+        return;
+    }
+    for (uint32_t i = 0; i < course->status->nodes_count; i++) {
+        const struct mu_status_resource *row = row_find(&course->nodes[i], action);
+
+        if (row && is_active(row)) {
+            return;
+        }
+    }
+    node_fence(course, index);
+}
+
 static void
 act(struct course *course, const struct mu_action *action)
 {
     switch (action->kind) {
     case MU_ACTION_RESOURCE:
         act_on_resource(course, action, true);
+        connection_act(course, action);
+        container_act(course, action);
         return;
     case MU_ACTION_FENCE:
         if (action->task == MU_TASK_FENCE_ON) {
@@ -343,14 +412,16 @@ act(struct course *course, const struct mu_action *action)
                 mu_text_make(course->arena, "%lld",
                              (long long)(course->snapshot->now_ms / 1000)));
         } else {
-            course->nodes[action->node].items.count = 0;
-            node_end(course, action->node);
+            node_fence(course, action->node);
         }
         return;
     case MU_ACTION_NODE:
         act_on_node(course, action);
         return;
     case MU_ACTION_PSEUDO:
+        if (mu_plan_is_implied_fencing(action)) {
+            node_fence(course, action->node);
+        }
         return;
     }
 }

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "sched/assign.h"
+#include "sched/bundle.h"
 #include "sched/colocate.h"
 #include "sched/node_state.h"
 #include "sched/order.h"
@@ -90,7 +91,7 @@ by_node(struct mu_sched *sched, const struct mu_sched_resource *a,
 /* What everything around the clone thinks of 'node', beside the node's own
  * score. */
 static int32_t
-colocated_score(struct mu_sched *sched, struct mu_sched_resource *clone,
+colocated_score(struct mu_sched *sched, const struct mu_sched_resource *instance,
                 const struct mu_colocations lists[2], uint32_t node)
 {
     int32_t own = mu_node_state_score(&sched->nodes[node]);
@@ -107,14 +108,14 @@ colocated_score(struct mu_sched *sched, struct mu_sched_resource *clone,
         for (size_t i = 0; i < lists[side].list.count; i++) {
             struct mu_colocation *colocation = lists[side].list.items[i];
             struct mu_colocate_merge merge = {
-                .target = clone,
+                .target = instance->parent,
                 .scores = scores,
                 .colocation = colocation,
                 .factor = mu_score_factor(colocation->score),
                 .is_nonnegative = side == 1,
             };
 
-            if (side == 1 && !mu_colocate_has_influence(colocation, clone)) {
+            if (side == 1 && !mu_colocate_has_influence(colocation, instance)) {
                 continue;
             }
             mu_colocate_merge(
@@ -135,8 +136,14 @@ by_colocation(struct mu_sched *sched, const struct mu_sched_resource *a,
 
     mu_colocate_this_with(sched, a, &lists[0]);
     mu_colocate_with_this(sched, a, &lists[1]);
-    score_a = colocated_score(sched, a->parent, lists, nodes[0]);
-    score_b = colocated_score(sched, b->parent, lists, nodes[1]);
+    score_a = colocated_score(sched, a, lists, nodes[0]);
+    if (b->bundle) { /* Each replica has colocations of its own. */
+        lists[0].list.count = 0;
+        lists[1].list.count = 0;
+        mu_colocate_this_with(sched, b, &lists[0]);
+        mu_colocate_with_this(sched, b, &lists[1]);
+    }
+    score_b = colocated_score(sched, b, lists, nodes[1]);
     if (score_a != score_b) {
         return score_a > score_b ? -1 : 1;
     }
@@ -358,14 +365,38 @@ mu_instance_find_partner(struct mu_sched *sched,
     return found;
 }
 
-/* Only instances of clones pair up, and only if the dependent wants it: to be
- * together, not to be apart. */
+struct mu_sched_resource *
+mu_instance_find_colocated(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                           struct mu_sched_resource *clone, enum mu_role role)
+{
+    const struct mu_sched_resource *seeker = resource;
+    struct mu_sched_resource *partner;
+
+    if (resource->replica && resource->replica->instance == resource) {
+        seeker = resource->replica->container; /* It is with what its host runs. */
+        if (seeker->assigned == MU_STATE_NONE) {
+            return NULL;
+        }
+    }
+    if (!mu_state_is_contents(clone)) {
+        return mu_instance_find_partner(sched, seeker, clone, role, false);
+    }
+    partner = mu_instance_find_partner(sched, seeker, clone->bundle, MU_ROLE_UNKNOWN, false);
+    partner = partner ? partner->replica->instance : NULL;
+    return partner && (role == MU_ROLE_UNKNOWN || role == partner->next_role) ? partner : NULL;
+}
+
+/* Only instances pair up, to be together and not to be apart: always with a replica, and with an
+ * instance of a clone if the dependent wants it. */
 static bool
 may_pair(const struct mu_colocation *colocation)
 {
     const struct mu_sched_resource *dependent = colocation->dependent;
 
-    return colocation->score > 0 && mu_state_is_clone(dependent) &&
+    if (colocation->primary->kind == MU_RESOURCE_BUNDLE) {
+        return colocation->score > 0 && mu_state_has_instances(dependent);
+    }
+    return colocation->score > 0 && mu_state_has_instances(dependent) &&
            dependent->traits->is_interleave &&
            (!mu_state_is_clone(colocation->primary) ||
             dependent->traits->clone_node_max ==
@@ -378,17 +409,24 @@ nodes_intersect(struct mu_sched *sched, struct mu_sched_resource *dependent,
                 const struct mu_sched_resource *primary,
                 const struct mu_colocation *colocation)
 {
+    bool needs_promoted =
+        primary->kind == MU_RESOURCE_BUNDLE && colocation->primary_role == MU_ROLE_PROMOTED;
+
     for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        uint32_t here = mu_bundle_colocated_node(sched, dependent, node);
         bool has_instance = false;
 
         for (uint32_t i = 0; i < primary->children_count && !has_instance;
              i++) {
-            uint32_t where = mu_instance_node_of(primary->children[i]);
+            const struct mu_sched_resource *instance = primary->children[i];
+            uint32_t where = mu_instance_node_of(instance);
 
             has_instance =
-                where != MU_STATE_NONE &&
-                !clone_is_blocked(primary->children[i]) &&
-                mu_colocate_nodes_match(sched, node, where, colocation);
+                where != MU_STATE_NONE && !clone_is_blocked(instance) &&
+                (!needs_promoted ||
+                 mu_bundle_role_holder(instance)->next_role == MU_ROLE_PROMOTED) &&
+                mu_colocate_nodes_match(
+                    sched, here, mu_bundle_colocated_node(sched, instance, where), colocation);
         }
         if (!has_instance && dependent->scores[node] != MU_SCORE_ABSENT) {
             mu_score_set(sched, dependent, node, -MU_SCORE_INFINITY,
@@ -419,8 +457,8 @@ mu_instance_colocate(struct mu_sched *sched,
         }
     }
     if (may_pair(colocation)) {
-        struct mu_sched_resource *partner = mu_instance_find_partner(
-            sched, dependent, primary, MU_ROLE_UNKNOWN, false);
+        struct mu_sched_resource *partner =
+            mu_instance_find_colocated(sched, dependent, primary, MU_ROLE_UNKNOWN);
 
         if (partner) {
             return mu_colocate_apply(sched, dependent, partner, colocation);

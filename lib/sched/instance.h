@@ -31,7 +31,13 @@ struct mu_sched_resource *mu_instance_find_partner(
     struct mu_sched *sched, const struct mu_sched_resource *resource,
     struct mu_sched_resource *clone, enum mu_role role, bool is_current);
 
-/* Binds 'dependent' to the instances of the clone 'primary'. Returns what that
+/* The same for a colocation, in which what is inside a bundle counts as being on its host. */
+struct mu_sched_resource *mu_instance_find_colocated(struct mu_sched *sched,
+                                                     const struct mu_sched_resource *resource,
+                                                     struct mu_sched_resource *clone,
+                                                     enum mu_role role);
+
+/* Binds 'dependent' to the instances of the clone or bundle 'primary'. Returns what that
  * adds to what speaks for its promotion. */
 int32_t mu_instance_colocate(struct mu_sched *sched,
                              struct mu_sched_resource *dependent,

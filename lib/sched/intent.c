@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "model/config_bundle.h"
 #include "sched/sched.h"
 
 /* Where the instances of a resource are. */
@@ -23,6 +24,38 @@ mu_intent_is_below(const struct mu_config *config, uint32_t primitive,
     return primitive != MU_CONFIG_NONE;
 }
 
+uint32_t
+mu_intent_host(const struct mu_snapshot *snapshot, const struct mu_plan_placement *all,
+               uint32_t count, const struct mu_plan_placement *one)
+{
+    const struct mu_config *config = snapshot->config;
+    const struct mu_config_node *node;
+    uint32_t container;
+
+    if (one->node == MU_PLAN_NONE || one->primitive == MU_PLAN_NONE ||
+        mu_config_bundle_of(config, one->primitive) == MU_CONFIG_NONE) {
+        return one->node;
+    }
+    node = mu_config_find_node(config, snapshot->status->nodes[one->node].name);
+    container = node && node->remote_kind == MU_REMOTE_KIND_BUNDLE
+                    ? node->container
+                    : config->resources[one->primitive].container;
+    for (uint32_t i = 0; i < count && container != MU_CONFIG_NONE; i++) {
+        if (all[i].primitive == container && all[i].node != MU_PLAN_NONE) {
+            return all[i].node;
+        }
+    }
+    return one->node;
+}
+
+bool
+mu_intent_has_copies(const struct mu_config *config, uint32_t resource)
+{
+    const struct mu_config_resource *top = &config->resources[mu_config_outermost(config, resource)];
+
+    return top->kind == MU_RESOURCE_CLONE || (top->bundle && top->bundle->replicas > 1);
+}
+
 static bool
 is_change(enum mu_task task)
 {
@@ -40,6 +73,7 @@ look(const struct mu_override *override, const struct mu_snapshot *snapshot,
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *one = &plan->before[i];
+        uint32_t host;
 
         if (!mu_intent_is_below(config, one->primitive, override->resource)) {
             continue;
@@ -48,9 +82,9 @@ look(const struct mu_override *override, const struct mu_snapshot *snapshot,
         if (one->node == MU_PLAN_NONE || one->role <= MU_ROLE_STOPPED) {
             continue;
         }
+        host = mu_intent_host(snapshot, plan->before, plan->before_count, one);
         if (override->node &&
-            mu_text_casecmp(snapshot->status->nodes[one->node].name,
-                            override->node) != 0) {
+            mu_text_casecmp(snapshot->status->nodes[host].name, override->node) != 0) {
             places.is_elsewhere = true;
         } else if (one->role >= override->role) {
             places.is_there = true;
@@ -71,7 +105,9 @@ look(const struct mu_override *override, const struct mu_snapshot *snapshot,
 static bool
 may_be_everywhere(const struct mu_config *config, uint32_t resource)
 {
-    return config->resources[resource].kind == MU_RESOURCE_CLONE;
+    return config->resources[resource].kind == MU_RESOURCE_CLONE ||
+           (mu_config_bundle_of(config, resource) != MU_CONFIG_NONE &&
+            mu_intent_has_copies(config, resource));
 }
 
 bool

@@ -31,4 +31,12 @@ bool mu_intent_is_lasting(struct mu_arena *arena,
 bool mu_intent_is_below(const struct mu_config *config, uint32_t primitive,
                         uint32_t resource);
 
+/* Returns the node of 'one', which is among the placements 'all'; for a part of a bundle, the node
+ * of its container. */
+uint32_t mu_intent_host(const struct mu_snapshot *snapshot, const struct mu_plan_placement *all,
+                        uint32_t count, const struct mu_plan_placement *one);
+
+/* Tells whether 'resource' is, or is in, a clone or a bundle of several replicas. */
+bool mu_intent_has_copies(const struct mu_config *config, uint32_t resource);
+
 #endif /* MU_SCHED_INTENT_H */

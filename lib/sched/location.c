@@ -5,9 +5,11 @@
 
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/failure.h"
 #include "sched/node_state.h"
+#include "sched/remote.h"
 #include "sched/score.h"
 #include "sched/setup.h"
 
@@ -175,7 +177,7 @@ health_apply(struct mu_sched *sched)
         for (size_t j = 0; j < sched->top.count; j++) {
             struct mu_sched_resource *resource = sched->top.items[j];
 
-            if (!is_exempt[j]) {
+            if (!is_exempt[j] && !resource->bundle) {
                 struct mu_location *location =
                     location_new(sched, resource, "node-health-strategy");
 
@@ -243,7 +245,7 @@ mu_location_expand(struct mu_arena *arena, const char *name,
 }
 
 static int32_t
-rule_score(const struct origin *origin, uint32_t node,
+rule_score(const struct origin *origin, uint32_t node, /* Or NONE. */
            const struct mu_config_location_rule *rule)
 {
     const char *text;
@@ -251,6 +253,9 @@ rule_score(const struct origin *origin, uint32_t node,
 
     if (!rule->score_attribute) {
         return rule->score;
+    }
+    if (node == MU_STATE_NONE) {
+        return -MU_SCORE_INFINITY;
     }
     text = mu_node_state_attribute(origin->sched, node,
                                    mu_location_expand(origin->sched->arena,
@@ -291,7 +296,8 @@ rule_read(const struct origin *origin, struct mu_sched_resource *resource,
         };
 
         if (mu_rule_is_true(rule->rule, &input, &sched->next_change)) {
-            location->scores[i] = rule_score(origin, i, rule);
+            location->scores[i] =
+                rule_score(origin, mu_bundle_attribute_node(sched, resource, i, true), rule);
             if (mu_rule_is_or(rule->rule)) {
                 location->scores[i] = mu_score_add(
                     mu_node_state_score(&sched->nodes[i]), location->scores[i]);
@@ -307,6 +313,7 @@ resource_read(const struct origin *origin, struct mu_sched_resource *resource,
     struct mu_sched *sched = origin->sched;
     const struct mu_config_location *config = origin->config;
     struct mu_location *location;
+    uint32_t node;
 
     if (!resource) {
         return;
@@ -329,7 +336,11 @@ resource_read(const struct origin *origin, struct mu_sched_resource *resource,
         return;
     }
     location = location_make(origin, resource, role);
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+    node = mu_state_find_node(sched, config->node);
+    if (node != MU_STATE_NONE) {
+        location->scores[node] = score;
+    }
+    for (uint32_t i = 0; node == MU_STATE_NONE && i < sched->nodes_count; i++) {
         if (mu_text_casecmp(sched->nodes[i].name, config->node) == 0) {
             location->scores[i] = score;
         }
@@ -388,7 +399,8 @@ static bool
 may_wait(struct mu_sched_resource *resource)
 {
     return resource->kind == MU_RESOURCE_PRIMITIVE &&
-           !resource->is_fence_device && !mu_state_clone_of(resource);
+           !resource->is_fence_device && !mu_remote_is_of_machine(resource) &&
+           !mu_state_clone_of(resource) && !resource->bundle;
 }
 
 /* It is the cluster's record that is cleared: the node need not be there. */
@@ -506,12 +518,26 @@ one_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+static void
+location_note(struct mu_sched *sched, struct mu_sched_resource *resource,
+              const struct mu_location *location)
+{
+    mu_explain_note(sched, resource,
+                    &(struct mu_plan_reason){.kind = location->kind,
+                                             .is_promotion = location->role == MU_ROLE_PROMOTED,
+                                             .scores = location->scores,
+                                             .source = location->id,
+                                             .detail = location->detail,
+                                             .rule = location->rule,
+                                             .matches = location->matches});
+}
+
 /* In a group only the first member gets the score: the others follow it. In a
  * clone every instance gets it. Clones hold groups, groups primitives: the
  * recursion is three deep. */
 static void
 constraint_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
-                 const struct mu_location *location, bool is_score_hidden)
+                 struct mu_location *location, bool is_score_hidden)
 {
     one_apply(sched, resource, location, is_score_hidden);
     for (uint32_t i = 0; i < resource->children_count; i++) {
@@ -519,6 +545,13 @@ constraint_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
                          is_score_hidden ||
                              (resource->kind == MU_RESOURCE_GROUP && i > 0 &&
                               !resource->traits->is_uncolocated));
+        if (resource->replicas && resource->replicas[i].address) {
+            one_apply(sched, resource->replicas[i].address, location, false);
+            location_note(sched, resource->replicas[i].address, location);
+        }
+    }
+    if (resource->contents && location->role == MU_ROLE_PROMOTED) {
+        *mu_vec_add(sched->arena, &resource->contents->locations) = location;
     }
 }
 
@@ -573,27 +606,37 @@ threshold_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
                             : 0});
 }
 
+/* One reason covers all nodes: one for each would make a status cost resources times nodes. */
 static void
-discovery_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
-                uint32_t node)
+discovery_apply(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
-    if (resource->has_exclusive_discovery ||
-        mu_state_top(resource)->has_exclusive_discovery) {
-        for (uint32_t i = 0; i < resource->children_count; i++) {
-            discovery_apply(sched, resource->children[i], node);
+    int32_t *bans = mu_explain_before(sched, resource->scores);
+
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        discovery_apply(sched, resource->children[i]);
+    }
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        bool is_banned = resource->scores[node] != MU_SCORE_ABSENT &&
+                         (!resource->discovery ||
+                          resource->discovery[node] != MU_DISCOVERY_EXCLUSIVE);
+
+        if (is_banned) {
+            resource->scores[node] = -MU_SCORE_INFINITY;
         }
-        if (resource->scores[node] != MU_SCORE_ABSENT &&
-            (!resource->discovery ||
-             resource->discovery[node] != MU_DISCOVERY_EXCLUSIVE)) {
-            mu_score_set(sched, resource, node, -MU_SCORE_INFINITY,
-                         &(struct mu_plan_reason){.kind = MU_REASON_EXCLUSIVE});
+        if (bans) {
+            bans[node] = is_banned ? -MU_SCORE_INFINITY : MU_SCORE_ABSENT;
         }
     }
+    mu_explain_note(sched, resource,
+                    &(struct mu_plan_reason){
+                        .kind = MU_REASON_EXCLUSIVE, .node = MU_PLAN_NONE, .scores = bans});
 }
 
 void
 mu_location_apply(struct mu_sched *sched)
 {
+    MU_VEC(uint32_t) failed = {0}; /* Nodes with fail counts. */
+
     lock_apply(sched);
     for (size_t i = 0; i < sched->locations.count; i++) {
         struct mu_location *location = sched->locations.items[i];
@@ -602,25 +645,24 @@ mu_location_apply(struct mu_sched *sched)
             continue; /* What is stopped has no place. */
         }
         constraint_apply(sched, location->resource, location, false);
-        mu_explain_note(sched, location->resource,
-                        &(struct mu_plan_reason){
-                            .kind = location->kind,
-                            .is_promotion = location->role == MU_ROLE_PROMOTED,
-                            .scores = location->scores,
-                            .source = location->id,
-                            .detail = location->detail,
-                            .rule = location->rule,
-                            .matches = location->matches});
+        location_note(sched, location->resource, location);
     }
     for (size_t i = 0; i < sched->top.count; i++) {
         stickiness_apply(sched, sched->top.items[i]);
     }
-    for (size_t i = 0; i < sched->top.count; i++) {
-        for (uint32_t node = 0; node < sched->nodes_count; node++) {
-            threshold_apply(sched, sched->top.items[i], node);
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        if (sched->failcounts[node].count > 0) {
+            *mu_vec_add(sched->arena, &failed) = node;
         }
-        for (uint32_t node = 0; node < sched->nodes_count; node++) {
-            discovery_apply(sched, sched->top.items[i], node);
+    }
+    for (size_t i = 0; i < sched->top.count; i++) {
+        struct mu_sched_resource *top = sched->top.items[i];
+
+        for (size_t k = 0; k < failed.count; k++) {
+            threshold_apply(sched, top, failed.items[k]);
+        }
+        if (top->has_exclusive_discovery) {
+            discovery_apply(sched, top);
         }
     }
 }
@@ -747,6 +789,9 @@ demand_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     for (uint32_t i = 0; i < resource->children_count; i++) {
         demand_apply(sched, resource->children[i], demand);
     }
+    for (size_t i = 0; i < resource->parts.count; i++) {
+        demand_apply(sched, resource->parts.items[i], demand);
+    }
     if (resource->children_count > 0) {
         return;
     }
@@ -770,7 +815,8 @@ demand_add(struct mu_sched *sched, uint32_t index, uint32_t resource,
     }
     demand_make(sched, index, role, &demand);
     if (demand.role == MU_ROLE_PROMOTED) {
-        *mu_vec_add(sched->arena, &found->tickets) = index;
+        *mu_vec_add(sched->arena, found->contents ? &found->contents->tickets : &found->tickets) =
+            index;
     }
     if (!demand.is_granted || demand.is_standby) {
         demand_apply(sched, found, &demand);

@@ -13,14 +13,37 @@ static const char *const CAUSES[] = {
     [MU_UNCLEAN_NO_DAEMON] = "its daemon is no longer there",
     [MU_UNCLEAN_REQUESTED] = "fencing was requested",
     [MU_UNCLEAN_NO_QUORUM] = "its partition does not have quorum",
+    [MU_UNCLEAN_UNREACHABLE] = "its connection cannot be restored",
 };
 static const char FAILED[] = " failed there: "; /* Between an instance and its failure. */
+
+/* A guest is fenced by recovering its container. */
+static void
+guest_reset(struct mu_sched_node *node, const char *cause)
+{
+    struct mu_sched_resource *container = node->connection->container;
+
+    if (!container->is_failed && container->is_managed) {
+        node->needs_reset = true;
+        node->unclean_cause = cause;
+        container->is_failed = true;
+    }
+}
 
 /* Returns the node if this is its first cause, otherwise null. */
 static struct mu_sched_node *
 mark_unclean(struct mu_sched_node *node, enum mu_unclean_kind kind, const char *cause)
 {
-    if (node->is_unclean || node->is_remote) {
+    if (node->is_guest) {
+        guest_reset(node, cause);
+        return NULL;
+    }
+    if (node->connection && node->connection->former_container) {
+        node->connection->is_failed = true; /* A guest that has been removed. */
+        return NULL;
+    }
+    node->needs_reset |= node->is_remote && (!node->connection || node->connection->is_managed);
+    if (node->is_unclean && node->unclean_cause) {
         return NULL;
     }
     node->is_unclean = true;
@@ -40,6 +63,18 @@ mu_node_state_set_unclean(struct mu_sched *sched, uint32_t node,
                           const char *cause)
 {
     (void)mark_unclean(&sched->nodes[node], MU_UNCLEAN_OTHER, cause);
+}
+
+void
+mu_node_state_set_unreachable(struct mu_sched *sched, uint32_t node)
+{
+    set_unclean_by(sched, node, MU_UNCLEAN_UNREACHABLE);
+}
+
+void
+mu_node_state_set_requested(struct mu_sched *sched, uint32_t node)
+{
+    set_unclean_by(sched, node, MU_UNCLEAN_REQUESTED);
 }
 
 void
@@ -104,8 +139,7 @@ mu_node_state_value(const struct mu_snapshot *snapshot,
             return status->id;
         }
         if (strcmp(name, "#kind") == 0) {
-            return config && config->kind == MU_NODE_REMOTE ? "remote"
-                                                            : "cluster";
+            return mu_config_node_kind(config, status->is_remote);
         }
         if (strcmp(name, "#is_dc") == 0) {
             return node == snapshot->coordinator ? "true" : "false";
@@ -142,8 +176,28 @@ attribute_is_true(struct mu_sched *sched, uint32_t node, const char *name)
     return text && mu_text_parse_bool(text, &value) == 0 && value;
 }
 
-static void
-flags_read(struct mu_sched *sched, struct mu_sched_node *node)
+bool
+mu_node_state_asks_to_leave(const struct mu_sched_node *node)
+{
+    const char *value =
+        pair_find(node->status->attributes, node->status->attributes_count, "shutdown");
+
+    return value && strcmp(value, "0") != 0;
+}
+
+bool
+mu_node_state_is_to_end(struct mu_sched *sched, uint32_t node)
+{
+    const char *terminate = mu_node_state_attribute(sched, node, "terminate");
+    int64_t number;
+    bool value = false;
+
+    return terminate && ((mu_text_parse_bool(terminate, &value) == 0 && value) ||
+                         (mu_text_parse_int64(terminate, &number) == 0 && number > 0));
+}
+
+void
+mu_node_state_read_flags(struct mu_sched *sched, struct mu_sched_node *node)
 {
     const char *shutdown =
         mu_node_state_attribute(sched, node->index, "shutdown");
@@ -162,7 +216,7 @@ flags_read(struct mu_sched *sched, struct mu_sched_node *node)
     node->is_in_maintenance =
         attribute_is_true(sched, node->index, "maintenance");
     if (discovery && mu_text_parse_bool(discovery, &value) == 0 &&
-        node->is_remote) {
+        (node->is_guest || (node->is_remote && sched->is_fencing_enabled))) {
         node->discovers = value;
     }
 }
@@ -203,14 +257,6 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
 {
     const struct mu_status_node *status = node->status;
     bool is_expected_down = status->expected != MU_EXPECTED_MEMBER;
-    const char *terminate =
-        mu_node_state_attribute(sched, node->index, "terminate");
-    int64_t number;
-    bool value = false;
-    bool wants_end =
-        terminate &&
-        ((mu_text_parse_bool(terminate, &value) == 0 && value) ||
-         (mu_text_parse_int64(terminate, &number) == 0 && number > 0));
 
     if (node->is_shutting_down) {
         return status->is_process_up;
@@ -222,7 +268,7 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
     if (status->join == MU_JOIN_BANNED) {
         mu_node_state_set_unclean(sched, node->index,
                                   "it does not meet the criteria to join");
-    } else if (wants_end) {
+    } else if (mu_node_state_is_to_end(sched, node->index)) {
         if (!status->is_member && !status->is_process_up &&
             status->join != MU_JOIN_MEMBER && status->join != MU_JOIN_PENDING) {
             return false; /* It was fenced as asked. */
@@ -303,7 +349,7 @@ mu_node_state_run(struct mu_sched *sched)
         const struct mu_status_node *status = node->status;
 
         if (node->is_remote) {
-            continue; /* Remote nodes are not run yet: never available. */
+            continue; /* See remote.h. */
         }
         node->is_unseen = !status->is_seen || status->is_member_unknown;
         node->is_expected_up = status->expected == MU_EXPECTED_MEMBER;
@@ -313,7 +359,7 @@ mu_node_state_run(struct mu_sched *sched)
             }
             continue;
         }
-        flags_read(sched, node);
+        mu_node_state_read_flags(sched, node);
         if (status->is_held) {
             node->is_online = true;
             node->is_held = true;
@@ -327,14 +373,45 @@ mu_node_state_run(struct mu_sched *sched)
     quorum_policy_apply(sched);
 }
 
+/* Tells whether a partition with quorum may have connected to 'node' by now. */
+static bool
+may_be_taken(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    for (uint32_t i = 0; node->connection && i < sched->nodes_count; i++) {
+        if (!sched->nodes[i].is_remote && !sched->nodes[i].is_online &&
+            node->connection->scores[i] >= 0) {
+            return true;
+        }
+    }
+    return node->is_live;
+}
+
+static bool
+has_device_for(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return sched->is_fencing_enabled && sched->has_fence_device &&
+           (sched->is_quorate || sched->quorum_policy == MU_QUORUM_IGNORE ||
+            (node->is_online && !may_be_taken(sched, node)));
+}
+
 bool
 mu_node_state_may_fence(const struct mu_sched *sched, uint32_t node)
 {
-    if (!sched->is_fencing_enabled || !sched->has_fence_device) {
-        return false;
+    const struct mu_sched_node *target = &sched->nodes[node];
+    const struct mu_sched_resource *container;
+
+    if (!target->is_guest) {
+        return has_device_for(sched, target);
     }
-    return sched->is_quorate || sched->quorum_policy == MU_QUORUM_IGNORE ||
-           sched->nodes[node].is_online;
+    container = target->connection->container;
+    for (size_t i = 0; i < container->running_on.count; i++) {
+        const struct mu_sched_node *host = &sched->nodes[container->running_on.items[i]];
+
+        if (!host->is_online && !has_device_for(sched, host)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 int32_t
@@ -342,7 +419,8 @@ mu_node_state_score(const struct mu_sched_node *node)
 {
     bool is_going = node->is_shutting_down || !node->is_online;
 
-    return node->status->is_seen && is_going ? -MU_SCORE_INFINITY : node->score;
+    return node->status->is_seen && is_going && !node->is_remote
+               ? -MU_SCORE_INFINITY : node->score;
 }
 
 const char *

@@ -9,7 +9,7 @@
 
 #include "sched/state.h"
 
-/* Sets the flags of every node. */
+/* Sets the flags of every member. */
 void mu_node_state_run(struct mu_sched *sched);
 
 /* Returns an attribute of the node, transient ones first, or null. Knows
@@ -20,6 +20,17 @@ const char *mu_node_state_attribute(struct mu_sched *sched, uint32_t node,
 /* Marks a node for fencing; the first 'cause' stays. */
 void mu_node_state_set_unclean(struct mu_sched *sched, uint32_t node,
                                const char *cause);
+
+/* The same for a remote node that cannot be reached, and for a request. */
+void mu_node_state_set_unreachable(struct mu_sched *sched, uint32_t node);
+void mu_node_state_set_requested(struct mu_sched *sched, uint32_t node);
+
+/* Sets the flags of 'node' that its attributes decide. */
+void mu_node_state_read_flags(struct mu_sched *sched, struct mu_sched_node *node);
+
+/* Tell whether the node has the attribute "shutdown", and "terminate". */
+bool mu_node_state_asks_to_leave(const struct mu_sched_node *node);
+bool mu_node_state_is_to_end(struct mu_sched *sched, uint32_t node);
 
 /* Marks a node for fencing because of the 'failure' of 'instance'. */
 void mu_node_state_set_failed(struct mu_sched *sched, uint32_t node, const char *instance,

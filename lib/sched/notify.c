@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/order.h"
 
@@ -649,6 +650,22 @@ nodes_text(const struct mu_news *news, bool is_all)
     return text.data ? text.data : " ";
 }
 
+/* All nodes, with each guest replaced by its host. */
+static const char *
+hosts_text(const struct mu_news *news)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, news->sched->arena);
+    for (uint32_t i = 0; i < news->sched->nodes_count; i++) {
+        uint32_t host = mu_bundle_attribute_node(news->sched, news->clone, i, true);
+
+        mu_text_buffer_add(&text, "%s%s", text.data ? " " : "",
+                           news->sched->nodes[host == MU_STATE_NONE ? i : host].name);
+    }
+    return text.data ? text.data : " ";
+}
+
 /* Adds who is what, and puts all into words. Called last. */
 static void
 news_write(struct mu_news *news)
@@ -680,7 +697,7 @@ news_write(struct mu_news *news)
     };
     enum { KEYS_COUNT = sizeof(keys) / sizeof(keys[0]) };
     struct mu_pair *meta =
-        mu_arena_new(news->sched->arena, struct mu_pair, KEYS_COUNT + 2);
+        mu_arena_new(news->sched->arena, struct mu_pair, KEYS_COUNT + 3);
 
     roles_collect(news, news->clone);
     stopped_collect(news);
@@ -701,6 +718,9 @@ news_write(struct mu_news *news)
         (struct mu_pair){"notify_all_uname", nodes_text(news, true)};
     news->meta = meta;
     news->meta_count = KEYS_COUNT + 2;
+    if (news->clone->traits->has_host_attributes) {
+        meta[news->meta_count++] = (struct mu_pair){"notify_all_hosts", hosts_text(news)};
+    }
 }
 
 /* How many of a list have not begun. */
@@ -836,7 +856,7 @@ going_notify(const struct mu_news *news, struct mu_sched_resource *resource,
         uint32_t node = resource->running_on.items[i];
 
         if (stop && mu_action_has(stop, MU_FLAG_PSEUDO) &&
-            news->sched->nodes[node].is_unclean) {
+            (news->sched->nodes[node].is_unclean || news->sched->nodes[node].needs_reset)) {
             continue; /* It is being shot: it hears nothing. */
         }
         notify(news, resource, node, data, false);
@@ -848,6 +868,18 @@ going_notify(const struct mu_news *news, struct mu_sched_resource *resource,
     }
 }
 
+/* Tells whether 'start' is on a remote node whose connection cannot start. */
+static bool
+is_unreachable(const struct mu_sched *sched, const struct mu_sched_action *start)
+{
+    const struct mu_sched_resource *connection =
+        start && start->node != MU_STATE_NONE ? sched->nodes[start->node].connection : NULL;
+    const struct mu_sched_action *opening =
+        connection ? mu_action_find(connection, mu_key(MU_VERB_START), MU_STATE_NONE) : NULL;
+
+    return opening && !mu_action_has(opening, MU_FLAG_RUNNABLE);
+}
+
 static void
 coming_notify(const struct mu_news *news, struct mu_sched_resource *resource,
               const struct mu_notify_data *data)
@@ -855,7 +887,7 @@ coming_notify(const struct mu_news *news, struct mu_sched_resource *resource,
     struct mu_sched_action *start =
         mu_action_find(resource, mu_key(MU_VERB_START), MU_STATE_NONE);
 
-    if (resource->assigned == MU_STATE_NONE) {
+    if (resource->assigned == MU_STATE_NONE || is_unreachable(news->sched, start)) {
         return;
     }
     if (data->verb != MU_VERB_START || !start ||

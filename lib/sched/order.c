@@ -527,6 +527,9 @@ mu_order_state_of(const struct mu_sched_resource *resource, bool is_current)
     if (resource->children_count == 0) {
         return is_current ? resource->role : resource->next_role;
     }
+    if (resource->contents) {
+        highest = mu_order_state_of(resource->contents, is_current);
+    }
     for (uint32_t i = 0; i < resource->children_count; i++) {
         enum mu_role role =
             mu_order_state_of(resource->children[i], is_current);
@@ -540,6 +543,9 @@ bool
 mu_order_is_inside(const struct mu_sched_resource *inner,
                    const struct mu_sched_resource *outer)
 {
+    if (inner->bundle == outer) {
+        return true;
+    }
     while (inner->parent) {
         inner = inner->parent;
         if (inner == outer) {

@@ -7,12 +7,15 @@
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/assign.h"
+#include "sched/bundle_plan.h"
 #include "sched/clone.h"
 #include "sched/colocate.h"
 #include "sched/explain.h"
 #include "sched/node_state.h"
 #include "sched/order.h"
 #include "sched/outline.h"
+#include "sched/remote.h"
+#include "sched/remote_place.h"
 #include "sched/score.h"
 
 /* Own scores and those of what it wants to be with. A group speaks through its
@@ -298,6 +301,9 @@ needs_add(struct mu_sched *sched, struct mu_amounts *sum,
         }
         break;
     case MU_RESOURCE_BUNDLE:
+        if (resource->children_count > 0) {
+            needs_add(sched, sum, resource->children[0], company);
+        }
         break;
     }
 }
@@ -459,16 +465,18 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     uint32_t current = mu_state_current_node(sched, resource);
     uint32_t roomiest = utilization_ban(sched, resource);
     uint32_t best = MU_STATE_NONE;
+    int32_t least = MU_SCORE_ABSENT + 1; /* What a node needs to be a match for the best. */
 
     if (preferred == MU_STATE_NONE) {
         preferred = roomiest;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (resource->scores[i] != MU_SCORE_ABSENT &&
+        if (resource->scores[i] >= least &&
             (best == MU_STATE_NONE ||
              mu_assign_nodes_cmp(sched, resource->scores, current,
                                  (uint32_t[2]){best, i}) > 0)) {
             best = i;
+            least = mu_assign_usable_score(sched, resource->scores, i);
         }
     }
     if (best == MU_STATE_NONE) {
@@ -488,6 +496,21 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         choice_note(sched, resource, best);
     }
     (void)mu_assign_node(sched, resource, best, false, stops_if_nowhere);
+}
+
+static enum mu_reason_kind
+stop_reason(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    if (resource->is_target_stopped) {
+        return MU_REASON_STOPPED;
+    }
+    if (resource->failed_op) {
+        return MU_REASON_ON_FAIL_STOP;
+    }
+    return resource->remote_node != MU_STATE_NONE &&
+                   sched->nodes[resource->remote_node].is_shutting_down
+               ? MU_REASON_LEAVING
+               : MU_REASON_NONE;
 }
 
 /* Places what is around the resource first. A resource that is being placed
@@ -510,9 +533,7 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     if (resource->next_role == MU_ROLE_STOPPED) {
         const struct mu_plan_reason stopped = {
-            .kind = resource->is_target_stopped ? MU_REASON_STOPPED
-                    : resource->failed_op       ? MU_REASON_ON_FAIL_STOP
-                                                : MU_REASON_NONE,
+            .kind = stop_reason(sched, resource),
             .numbers = {0, resource->is_blocked},
             .op = resource->failed_op};
 
@@ -522,8 +543,12 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
                sched->quorum_policy == MU_QUORUM_FREEZE) {
         resource->next_role = resource->role;
     }
+    if (resource->remote_node != MU_STATE_NONE) {
+        mu_remote_place_narrow(sched, resource);
+    }
     scores_note(sched, resource);
-    if (sched->is_fencing_enabled && !sched->has_fence_device) {
+    if (sched->is_fencing_enabled && !sched->has_fence_device &&
+        !(mu_remote_is_live(sched, resource) && !resource->container)) {
         resource->is_managed = false; /* Nothing is safe to start. */
     }
     if (!resource->is_managed) {
@@ -532,14 +557,21 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         (void)mu_assign_node(sched, resource,
                              mu_state_current_node(sched, resource), true,
                              stops_if_nowhere);
+    } else if (mu_remote_place_rescue(sched, resource)) {
+        mu_explain_choice(sched, resource, MU_CHOICE_NONE, MU_STATE_NONE);
     } else if (sched->options->stop_all_resources) {
         mu_explain_choice(sched, resource, MU_CHOICE_STOP_ALL, MU_STATE_NONE);
         (void)mu_assign_node(sched, resource, MU_STATE_NONE, true,
                              stops_if_nowhere);
     } else if (resource->is_unassigned) {
+        mu_remote_place_open(sched, resource, true);
         best_assign(sched, resource, preferred, stops_if_nowhere);
+        mu_remote_place_open(sched, resource, false);
     }
     mu_outline_note_assigned(sched, resource);
+    if (resource->remote_node != MU_STATE_NONE) {
+        mu_remote_place_note(sched, resource);
+    }
     resource->is_assigning = false;
     return resource->assigned;
 }
@@ -585,6 +617,9 @@ uint32_t
 mu_place_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
                 uint32_t preferred, bool stops_if_nowhere)
 {
+    if (resource->bundle) {
+        mu_bundle_plan_assign(sched, resource->bundle);
+    }
     switch (resource->kind) {
     case MU_RESOURCE_PRIMITIVE:
         return primitive_assign(sched, resource, preferred, stops_if_nowhere);
@@ -593,6 +628,7 @@ mu_place_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     case MU_RESOURCE_CLONE:
         return mu_clone_assign(sched, resource, stops_if_nowhere);
     case MU_RESOURCE_BUNDLE:
+        mu_bundle_plan_assign(sched, resource);
         break;
     }
     return MU_STATE_NONE;
@@ -604,8 +640,19 @@ mu_place_run(struct mu_sched *sched)
     if (sched->has_utilization) {
         placement_sort(sched);
     }
+    if (sched->has_remote) {
+        struct mu_sched_resource **connections;
+        uint32_t count = mu_remote_place_list(sched, &connections);
+
+        for (uint32_t i = 0; i < count; i++) {
+            (void)mu_place_assign(sched, connections[i], connections[i]->migrate_target, true);
+        }
+        mu_remote_place_finish(sched);
+    }
     for (size_t i = 0; i < sched->top.count; i++) {
-        (void)mu_place_assign(sched, sched->top.items[i], MU_STATE_NONE, true);
+        if (!sched->top.items[i]->bundle) {
+            (void)mu_place_assign(sched, sched->top.items[i], MU_STATE_NONE, true);
+        }
     }
 }
 

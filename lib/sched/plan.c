@@ -46,6 +46,13 @@ mu_plan_is_empty(const struct mu_plan *plan)
 }
 
 bool
+mu_plan_is_implied_fencing(const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_PSEUDO &&
+           (action->task == MU_TASK_FENCE_REBOOT || action->task == MU_TASK_FENCE_OFF);
+}
+
+bool
 mu_plan_is_sparing(const struct mu_action *action, uint32_t at)
 {
     uint32_t end = action->after_count - (action->is_gated ? 1 : 0);

@@ -106,6 +106,7 @@ enum mu_unclean_kind {
     MU_UNCLEAN_REQUESTED, /* An administrator has requested its fencing. */
     MU_UNCLEAN_NO_QUORUM, /* no-quorum-policy=fence. */
     MU_UNCLEAN_FAILURE,   /* An operation with on-fail=fence has failed. */
+    MU_UNCLEAN_UNREACHABLE, /* A remote node whose connection cannot be restored. */
 };
 
 struct mu_plan_node {
@@ -121,6 +122,8 @@ struct mu_plan_node {
     const char *standby_cause; /* Then: a sentence. */
     bool is_in_maintenance;
     bool is_shutting_down;
+    bool is_connecting;    /* A remote node that is offline, and used once the plan connects it. */
+    bool is_disconnecting; /* A remote node whose connection cannot stay or start anywhere. */
 };
 
 /* A primitive instance on a node, before or after the plan. */
@@ -193,7 +196,13 @@ enum mu_reason_kind {
     MU_REASON_REMOVED,         /* It is not in the configuration. */
     MU_REASON_UNMANAGED,       /* It is not managed, and runs there. */
     MU_REASON_MULTIPLE_ACTIVE, /* It was active twice: stop_only. */
+    MU_REASON_MEMBERS_ONLY,    /* Its kind cannot run on a remote node. */
+    MU_REASON_CONTAINER,       /* Its "container" is the node 'other_node'. */
+    MU_REASON_RECONNECT,       /* A connection waits for its next attempt. */
+    MU_REASON_LEAVING,         /* The remote node of this connection is shutting down. */
+    MU_REASON_AVOIDED,         /* The member has just failed to reach the remote node. */
     MU_REASON_PROMOTION,       /* Node attribute 'detail'. */
+    MU_REASON_REPLICA,         /* A replica of bundle 'other' runs its own instance only. */
 };
 
 /* One contribution to the placement of an instance, and of all inside it, or
@@ -357,6 +366,10 @@ const char *mu_plan_word(enum mu_task task, const char *op_name);
 /* True when nothing is to be done and nothing is in flight: points of order do
  * nothing by themselves. */
 bool mu_plan_is_empty(const struct mu_plan *plan);
+
+/* Tells whether 'action' is the point at which a guest node is known to be down, because its
+ * container has been stopped or its host fenced. */
+bool mu_plan_is_implied_fencing(const struct mu_action *action);
 
 /* Tells whether after[at] of 'action' only keeps a healthy service running for longer. */
 bool mu_plan_is_sparing(const struct mu_action *action, uint32_t at);

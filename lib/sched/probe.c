@@ -6,7 +6,10 @@
 #include "sched/explain.h"
 #include "sched/fence.h"
 #include "sched/instance.h"
+#include "sched/node_state.h"
 #include "sched/order.h"
+#include "sched/remote.h"
+#include "sched/remote_order.h"
 
 /* Without fencing a node that does not take part yet counts as one that is
  * down: but for what is recorded there, nothing waits for it. */
@@ -50,7 +53,9 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
         resource->discovery ? (enum mu_discovery)resource->discovery[node]
                             : MU_DISCOVERY_ALWAYS;
 
-    (void)sched;
+    if ((resource->container && !resource->is_connection) || mu_remote_is_live(sched, resource)) {
+        return false;
+    }
     if (resource->is_removed || mu_state_has_node(resource->known, node) ||
         is_known_by_twin(resource, node)) {
         return false;
@@ -59,7 +64,8 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
         discovery != MU_DISCOVERY_EXCLUSIVE) {
         return false;
     }
-    return discovery != MU_DISCOVERY_NEVER;
+    return discovery != MU_DISCOVERY_NEVER &&
+           (!sched->nodes[node].is_remote || mu_remote_order_probe(sched, resource, node));
 }
 
 static bool
@@ -74,8 +80,7 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (!is_wanted(sched, resource, node)) {
         return false;
     }
-    probe = mu_action_get(sched, resource, mu_key(MU_VERB_MONITOR), node, true);
-    mu_action_require(probe);
+    probe = mu_action_new_probe(sched, resource, node);
     mu_fence_unfence_before(sched, resource, node, probe, MU_ORDER_ORDERED);
     probe->expected_rc = MU_RC_NOT_RUNNING;
     if (mu_state_runs_on(resource, node)) {
@@ -95,11 +100,12 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
                                               .then_resource = starting,
                                               .then_key = mu_key(MU_VERB_START),
                                               .flags = flags});
-    mu_order_add(sched,
-                 &(struct mu_ordering){.first = probe,
-                                       .then_resource = starting,
-                                       .then_key = mu_key(MU_VERB_RELOAD),
-                                       .flags = MU_ORDER_ORDERED});
+    if (starting->is_reload) {
+        mu_order_add(sched, &(struct mu_ordering){.first = probe,
+                                                  .then_resource = starting,
+                                                  .then_key = mu_key(MU_VERB_RELOAD),
+                                                  .flags = MU_ORDER_ORDERED});
+    }
     return true;
 }
 
@@ -114,7 +120,13 @@ clone_probe(struct mu_sched *sched, struct mu_sched_resource *clone,
     bool is_made = false;
     struct mu_sched_resource *chosen = NULL;
 
-    mu_instance_sort_by_number(clone);
+    if (clone->bundle) {
+        return false; /* Each instance is probed in its replica only. */
+    }
+    if (!clone->is_probed) {
+        mu_instance_sort_by_number(clone);
+        clone->is_probed = true;
+    }
     if (clone->has_exclusive_discovery &&
         (clone->scores[node] == MU_SCORE_ABSENT || !clone->discovery ||
          clone->discovery[node] != MU_DISCOVERY_EXCLUSIVE)) {
@@ -153,6 +165,7 @@ resource_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
     case MU_RESOURCE_PRIMITIVE:
         return primitive_probe(sched, resource, node);
     case MU_RESOURCE_GROUP:
+    case MU_RESOURCE_BUNDLE:
         for (uint32_t i = 0; i < resource->children_count; i++) {
             is_made =
                 resource_probe(sched, resource->children[i], node) || is_made;
@@ -160,8 +173,6 @@ resource_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
         return is_made;
     case MU_RESOURCE_CLONE:
         return clone_probe(sched, resource, node);
-    case MU_RESOURCE_BUNDLE:
-        break;
     }
     return false;
 }
@@ -169,17 +180,30 @@ resource_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
 void
 mu_probe_run(struct mu_sched *sched)
 {
+    MU_VEC(struct mu_sched_resource *) probed = {0};
+
+    /* A live cluster knows where its connections are. */
+    for (size_t i = 0; i < sched->top.count; i++) {
+        if (!mu_remote_is_live(sched, sched->top.items[i])) {
+            *mu_vec_add(sched->arena, &probed) = sched->top.items[i];
+        }
+    }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
-        if (!node->is_online || node->is_unclean || !node->discovers ||
-            node->is_remote || node->is_held ||
+        if (!node->is_online && mu_remote_order_is_failed(sched, node)) {
+            mu_node_state_set_unreachable(sched, i);
+        }
+        if (!node->is_online || node->is_unclean || !node->discovers || node->is_held ||
             is_not_waited_for(sched, node) ||
             !sched->options->enable_startup_probes) {
             continue;
         }
-        for (size_t j = 0; j < sched->top.count; j++) {
-            (void)resource_probe(sched, sched->top.items[j], i);
+        if (node->replica && node->replica->instance) {
+            (void)primitive_probe(sched, node->replica->instance, i);
+        }
+        for (size_t j = 0; !node->replica && j < probed.count; j++) {
+            (void)resource_probe(sched, probed.items[j], i);
         }
     }
 }
@@ -301,7 +325,7 @@ restart_follow(struct restarts *restarts, struct mu_sched_action *after)
             }
         }
     }
-    is_interleaved = resource && mu_state_is_clone(resource) &&
+    is_interleaved = resource && mu_state_has_instances(resource) &&
                      resource->traits->is_interleave;
     if (is_interleaved) {
         partner = mu_instance_find_partner(sched, restarts->resource, resource,
@@ -363,6 +387,15 @@ restarts_follow(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
 }
 
+/* The probe of what is in a container may have to wait until that is started again. */
+static bool
+is_before_container_stop(const struct mu_ordering *ordering)
+{
+    return ordering->then_resource &&
+           ordering->first_resource->container == ordering->then_resource &&
+           (ordering->then ? ordering->then->key : ordering->then_key) == mu_key(MU_VERB_STOP);
+}
+
 /* "Stop A, then X" means "find out about A, then X" as well. */
 static void
 stops_follow(struct mu_sched *sched)
@@ -377,6 +410,7 @@ stops_follow(struct mu_sched *sched)
         if (first_verb != MU_VERB_STOP || !ordering->first_resource ||
             !ordering->first_resource->probes ||
             ordering->first_resource == ordering->then_resource ||
+            is_before_container_stop(ordering) ||
             (ordering->then && (ordering->then->verb == MU_VERB_SHUTDOWN ||
                                 ordering->then->verb == MU_VERB_UNFENCE))) {
             continue;

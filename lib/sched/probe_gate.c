@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "base/vec.h"
 
 struct gating {
     struct mu_arena *arena;
@@ -42,12 +43,13 @@ probes_find(struct gating *gating)
     }
 }
 
-/* Only what has not begun can wait. */
+/* Only what has not begun can wait. The move of a connection disturbs no service. */
 static bool
-disturbs(const struct mu_action *action)
+disturbs(const struct mu_config *config, const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE && action->in_flight == 0 &&
            action->primitive != MU_CONFIG_NONE &&
+           config->resources[action->primitive].remote_node == MU_CONFIG_NONE &&
            (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
             action->task == MU_TASK_MIGRATE_TO);
 }
@@ -210,28 +212,28 @@ static uint32_t
 gate_get(struct gating *gating, uint32_t tie)
 {
     uint32_t all = gating->snapshot->config->resources_count;
-    uint32_t *after;
+    MU_VEC(uint32_t) after = {0};
     struct mu_action *gate;
 
     if (gating->gates[tie] != MU_PLAN_NONE) {
         return gating->gates[tie];
     }
-    after = mu_arena_new(gating->arena, uint32_t, gating->probes_count + 1);
     gate = &gating->actions[gating->actions_count];
     *gate = (struct mu_action){.kind = MU_ACTION_PSEUDO,
                                .task = MU_TASK_PSEUDO,
                                .name = "looked",
                                .primitive = MU_CONFIG_NONE,
                                .node = MU_PLAN_NONE,
-                               .because = MU_PLAN_NONE,
-                               .after = after};
+                               .because = MU_PLAN_NONE};
     for (uint32_t i = 0; i < gating->probes_count; i++) {
         const struct mu_action *probe = &gating->actions[gating->probes[i]];
 
         if (tie == all || tie_find(gating, probe->primitive) == tie) {
-            after[gate->after_count++] = gating->probes[i];
+            *mu_vec_add(gating->arena, &after) = gating->probes[i];
         }
     }
+    gate->after = after.items;
+    gate->after_count = (uint32_t)after.count;
     gating->gates[tie] = gating->actions_count;
     return gating->actions_count++;
 }
@@ -277,7 +279,7 @@ mu_probe_gate_order(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     probes_find(&gating);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        is_needed |= disturbs(&plan->actions[i]);
+        is_needed |= disturbs(snapshot->config, &plan->actions[i]);
     }
     if (gating.probes_count == 0 || !is_needed) {
         return plan;
@@ -286,7 +288,7 @@ mu_probe_gate_order(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     gates_make(&gating);
     before_mark(&gating);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (disturbs(&plan->actions[i]) && !gating.is_before[i]) {
+        if (disturbs(snapshot->config, &plan->actions[i]) && !gating.is_before[i]) {
             action_order(&gating, i);
         }
     }

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/colocate.h"
 #include "sched/explain.h"
 #include "sched/instance.h"
@@ -84,6 +85,10 @@ score_of(struct mu_sched *sched, const struct mu_sched_resource *instance,
         return score;
     }
     if (!score_counts(instance, node)) {
+        return 0;
+    }
+    node = mu_bundle_attribute_node(sched, instance, node, instance->is_unassigned);
+    if (node == MU_STATE_NONE) {
         return 0;
     }
     value = mu_node_state_attribute(
@@ -205,18 +210,29 @@ role_note(struct mu_sched *sched, struct mu_sched_resource *instance,
     promotion_note(sched, instance, score, &reason);
 }
 
-/* Location constraints for the promoted role. */
+/* Location constraints for the promoted role. One that names the primitive of a bundle may be
+ * about the host. */
 static void
-locations_add(struct mu_sched_resource *instance,
+locations_add(struct mu_sched *sched, struct mu_sched_resource *instance,
               const struct mu_sched_resource *owner, uint32_t node)
 {
     for (size_t i = 0; i < owner->locations.count; i++) {
         const struct mu_location *location = owner->locations.items[i];
+        uint32_t at = node;
 
-        if (location->role == MU_ROLE_PROMOTED &&
-            location->scores[node] != MU_SCORE_ABSENT) {
-            instance->promotion_own =
-                mu_score_add(instance->promotion_own, location->scores[node]);
+        if (location->scores[node] == MU_SCORE_ABSENT && instance->replica) {
+            at = location->resource == owner ? instance->replica->container->assigned
+                                             : MU_STATE_NONE;
+        }
+        if (location->role != MU_ROLE_PROMOTED || at == MU_STATE_NONE ||
+            location->scores[at] == MU_SCORE_ABSENT) {
+            continue;
+        }
+        instance->promotion_own = mu_score_add(instance->promotion_own, location->scores[at]);
+        if (at != node || location->resource != owner) {
+            promotion_note(
+                sched, instance, location->scores[at],
+                &(struct mu_plan_reason){.kind = MU_REASON_LOCATION, .source = location->id});
         }
     }
 }
@@ -259,8 +275,8 @@ promotion_own_set(struct mu_sched *sched, struct mu_sched_resource *instance)
         role_note(sched, instance, MU_SCORE_INFINITY);
         break;
     }
-    locations_add(instance, instance, node);
-    locations_add(instance, instance->parent, node);
+    locations_add(sched, instance, instance, node);
+    locations_add(sched, instance, instance->parent, node);
     mu_colocate_this_with(sched, instance, &found);
     for (size_t i = 0; i < found.list.count; i++) {
         const struct mu_colocation *colocation = found.list.items[i];
@@ -449,6 +465,7 @@ instances_sort(const struct casting *casting)
     struct mu_sched_resource *clone = casting->clone;
 
     clone->is_merging = true;
+    clone->is_casting = true;
     wishes_merge(casting);
     for (uint32_t i = 0; i < clone->children_count; i++) {
         struct mu_sched_resource *instance = clone->children[i];
@@ -509,6 +526,7 @@ promotable_on(const struct casting *casting,
     }
     if (instance->promotion_own < 0 ||
         !mu_node_state_is_available(&casting->sched->nodes[node]) ||
+        mu_bundle_colocated_node(casting->sched, instance, node) == MU_STATE_NONE ||
         casting->counts[node] >=
             (uint32_t)casting->clone->traits->promoted_node_max) {
         return MU_STATE_NONE;
@@ -647,7 +665,8 @@ has_instance_nearby(struct mu_sched *sched,
 
         if (where != MU_STATE_NONE && !instance->is_blocked &&
             mu_order_state_of(instance, false) == colocation->primary_role &&
-            mu_colocate_nodes_match(sched, node, where, colocation)) {
+            mu_colocate_nodes_match(sched, node, mu_bundle_colocated_node(sched, instance, where),
+                                    colocation)) {
             return true;
         }
     }
@@ -660,13 +679,12 @@ mu_promote_weigh(struct mu_sched *sched,
                  struct mu_sched_resource *primary,
                  const struct mu_colocation *colocation)
 {
-    if (mu_instance_find_partner(sched, dependent, primary,
-                                 colocation->primary_role, false)) {
+    uint32_t node = mu_bundle_colocated_node(sched, dependent, mu_instance_node_of(dependent));
+
+    if (mu_instance_find_colocated(sched, dependent, primary, colocation->primary_role)) {
         return colocation->score;
     }
-    if (colocation->attribute &&
-        has_instance_nearby(sched, primary, mu_instance_node_of(dependent),
-                            colocation)) {
+    if (colocation->attribute && has_instance_nearby(sched, primary, node, colocation)) {
         return colocation->score;
     }
     return colocation->score >= MU_SCORE_INFINITY ? -MU_SCORE_INFINITY : 0;
@@ -700,7 +718,9 @@ mu_promote_bind(struct mu_sched *sched, struct mu_sched_resource *dependent,
             if (where == MU_STATE_NONE ||
                 mu_order_state_of(instance, false) !=
                     colocation->primary_role ||
-                !mu_colocate_nodes_match(sched, node, where, colocation)) {
+                !mu_colocate_nodes_match(sched, mu_bundle_colocated_node(sched, dependent, node),
+                                         mu_bundle_colocated_node(sched, instance, where),
+                                         colocation)) {
                 continue;
             }
             has_match = true;

@@ -3,6 +3,7 @@
 
 #include "sched/action.h"
 #include "sched/assign.h"
+#include "sched/bundle.h"
 #include "sched/colocate.h"
 #include "sched/explain.h"
 #include "sched/instance.h"
@@ -128,6 +129,9 @@ action_block(struct mu_sched *sched, struct mu_sched_resource *resource,
     for (uint32_t i = 0; i < resource->children_count; i++) {
         action_block(sched, resource->children[i], blocker, colocation);
     }
+    for (size_t i = 0; i < resource->parts.count; i++) {
+        action_block(sched, resource->parts.items[i], blocker, colocation);
+    }
 }
 
 /* Makes unrunnable what must be with the resource of an action that cannot
@@ -143,10 +147,11 @@ colocate_block_dependents(struct mu_sched *sched,
         (action->verb != MU_VERB_START && action->verb != MU_VERB_PROMOTE)) {
         return;
     }
-    top = mu_state_top(action->resource);
-    for (uint32_t i = 0; i < top->children_count; i++) {
-        struct mu_sched_action *other =
-            mu_action_find(top->children[i], action->key, MU_STATE_NONE);
+    top = action->resource->bundle ? action->resource->bundle : mu_state_top(action->resource);
+    for (uint32_t i = 0; i < top->children_count + top->parts.count; i++) {
+        struct mu_sched_action *other = mu_action_find(
+            i < top->children_count ? top->children[i] : top->parts.items[i - top->children_count],
+            action->key, MU_STATE_NONE);
 
         if (!other || mu_action_has(other, MU_FLAG_RUNNABLE)) {
             return; /* Part of it can still reach the role. */
@@ -218,7 +223,7 @@ struct mu_pull {
 /* "start" of a group or clone, seen from outside, is its "running"; with
  * notifications it is the end of those about it. */
 static struct mu_sched_action *
-first_expand(struct mu_sched_action *action)
+first_expand(const struct mu_sched *sched, struct mu_sched_action *action)
 {
     struct mu_sched_resource *resource = action->resource;
     struct mu_sched_action *found = NULL;
@@ -226,6 +231,11 @@ first_expand(struct mu_sched_action *action)
 
     if (resource->kind == MU_RESOURCE_PRIMITIVE ||
         mu_action_member_verb(done) == done) {
+        return action;
+    }
+    if (resource->traits->has_unused_notify && (sched->flags & MU_SCHED_BARE)) {
+        /* Pacemaker looks for notifications of the bundle, finds none, and does not wait for
+         * the bundle to finish. The plan that the cluster runs does wait. */
         return action;
     }
     if (resource->traits->is_notify && mu_state_is_clone(resource)) {
@@ -384,16 +394,26 @@ groups_read(struct mu_sched *sched, struct mu_sched_action *action,
     return flags;
 }
 
+/* Only what is inside a bundle has roles. */
+static bool
+is_about_role(enum mu_verb verb)
+{
+    verb = mu_action_member_verb(verb);
+    return verb == MU_VERB_PROMOTE || verb == MU_VERB_DEMOTE;
+}
+
 /* Reads the flags of all instances, for all nodes at once. */
 static void
 instances_read(struct mu_sched *sched, struct mu_sched_action *action)
 {
-    const struct mu_sched_resource *clone = action->resource;
+    const struct mu_sched_resource *whole = action->resource;
+    const struct mu_sched_resource *clone =
+        whole->contents && is_about_role(action->verb) ? whole->contents : whole;
     uint64_t key = mu_key(instances_verb(action));
     struct mu_part *all = part_of(sched, action, MU_STATE_NONE);
     struct mu_part *by_node = part_of(sched, action, 0);
 
-    *all = (struct mu_part){clone->changes, PARTS_NONE};
+    *all = (struct mu_part){whole->changes, PARTS_NONE};
     for (uint32_t node = 0; node < sched->nodes_count; node++) {
         by_node[node] = *all;
     }
@@ -454,9 +474,9 @@ flags_of_parts(struct mu_sched *sched, struct mu_sched_action *action,
     case MU_RESOURCE_GROUP:
         return group_flags(sched, action, node);
     case MU_RESOURCE_CLONE:
+    case MU_RESOURCE_BUNDLE:
         return clone_flags(sched, action, node);
     case MU_RESOURCE_PRIMITIVE:
-    case MU_RESOURCE_BUNDLE:
         break;
     }
     return action->flags;
@@ -485,8 +505,8 @@ may_interleave(const struct mu_pull *pull)
     const struct mu_sched_resource *first = pull->first->resource;
     const struct mu_sched_resource *then = pull->then->resource;
 
-    if (!first || !then || first == then || !mu_state_is_clone(first) ||
-        !mu_state_is_clone(then)) {
+    if (!first || !then || first == then || !mu_state_has_instances(first) ||
+        !mu_state_has_instances(then)) {
         return false;
     }
     if (pull->then->verb == MU_VERB_STOP ||
@@ -499,6 +519,17 @@ may_interleave(const struct mu_pull *pull)
 static uint32_t pull_resource(struct mu_sched *sched,
                               struct mu_sched_resource *resource,
                               const struct mu_pull *pull);
+
+/* Returns the action 'verb' of an instance on 'node'; with 'is_inside', that of what runs inside
+ * it if it is a container. */
+static struct mu_sched_action *
+paired_find(const struct mu_sched_resource *instance, enum mu_verb verb, uint32_t node,
+            bool is_inside)
+{
+    const struct mu_sched_resource *actor = is_inside ? mu_bundle_role_holder(instance) : instance;
+
+    return mu_action_find(actor, mu_key(verb), actor == instance ? node : MU_STATE_NONE);
+}
 
 static uint32_t
 pull_interleaved(struct mu_sched *sched, const struct mu_pull *pull)
@@ -528,9 +559,10 @@ pull_interleaved(struct mu_sched *sched, const struct mu_pull *pull)
             }
             continue;
         }
-        inner.first = mu_action_find(partner, mu_key(first_verb), pull->node);
+        /* A replica is up when its service is, and down when its container is. */
+        inner.first = paired_find(partner, first_verb, pull->node, first_verb != MU_VERB_STOP);
         inner.then =
-            mu_action_find(instance, mu_key(pull->then->verb), pull->node);
+            paired_find(instance, pull->then->verb, pull->node, is_about_role(pull->then->verb));
         if (!inner.first || !inner.then) {
             continue;
         }
@@ -774,7 +806,7 @@ pull_resource(struct mu_sched *sched, struct mu_sched_resource *resource,
 {
     uint32_t changed;
 
-    if (mu_state_is_clone(resource)) {
+    if (mu_state_has_instances(resource)) {
         return pull_clone(sched, pull);
     }
     if (!may_change(pull)) {
@@ -976,6 +1008,16 @@ edge_update(struct mu_sched *sched, struct mu_edge *edge,
         edge->flags = 0;
         return 0;
     }
+    if (edge->source && first->resource && then->node != MU_STATE_NONE &&
+        first->resource->guest_node == then->node) {
+        edge->flags = 0; /* How a container and what is in it are ordered is not up to the user. */
+        return 0;
+    }
+    if ((edge->flags & MU_ORDER_UNLESS_STOPPING) && !mu_action_has(first, MU_FLAG_RUNNABLE) &&
+        first->resource->running_on.count > 0) {
+        edge->flags = 0;
+        return 0;
+    }
     if (first->resource && (edge->flags & MU_ORDER_THEN_CANCELS_FIRST) &&
         !mu_action_has(then, MU_FLAG_OPTIONAL) && !sched->is_blocking_only) {
         mu_action_set(first, MU_FLAG_OPTIONAL);
@@ -986,7 +1028,7 @@ edge_update(struct mu_sched *sched, struct mu_edge *edge,
     if (first->resource && then->resource &&
         first->resource != then->resource &&
         !mu_order_is_inside(then->resource, first->resource)) {
-        first = first_expand(first);
+        first = first_expand(sched, first);
     }
     if (first != edge->first) {
         /* What waits for a group or clone waits until all of it is done. */

@@ -175,7 +175,7 @@ inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (i != resource->assigned && !sched->nodes[i].is_remote) {
+        if (i != resource->assigned) {
             inactive_on(sched, resource, monitor, i);
         }
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/result.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/panic.h"
@@ -492,6 +493,15 @@ op_name_of(const struct mu_sched *sched, const struct mu_sched_action *action)
                : mu_plan_task_name(mu_action_task(action));
 }
 
+static int
+id_cmp(const void *a, const void *b)
+{
+    uint32_t left = *(const uint32_t *)a;
+    uint32_t right = *(const uint32_t *)b;
+
+    return (left > right) - (left < right);
+}
+
 /* Lists in order what comes before 'action' and has no mark of this visit. */
 static uint32_t
 firsts_list(const struct mu_sched *sched, const struct mu_sched_action *action,
@@ -501,20 +511,16 @@ firsts_list(const struct mu_sched *sched, const struct mu_sched_action *action,
 
     for (const struct mu_edge *edge = action->before; edge;
          edge = edge->next_before) {
-        uint32_t at = count;
-
         if (edge->flags == 0 ||
             (edge->flags == MU_ORDER_SPARING) != is_sparing ||
             edge->first->visit == sched->visit) {
             continue;
         }
         edge->first->visit = sched->visit;
-        while (at > 0 && list[at - 1] > edge->first->plan_id) {
-            list[at] = list[at - 1];
-            at--;
-        }
-        list[at] = edge->first->plan_id;
-        count++;
+        list[count++] = edge->first->plan_id;
+    }
+    if (count > 1) {
+        qsort(list, count, sizeof(*list), id_cmp);
     }
     return count;
 }
@@ -619,6 +625,27 @@ action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     after_fill(sched, action, out);
 }
 
+/* Placing a connection changes its node's flags to those that it will have. */
+static void
+remote_fill(const struct mu_sched_node *node, bool is_after, struct mu_plan_node *out)
+{
+    const struct mu_sched_resource *connection = node->connection;
+
+    out->is_standby = node->is_standby && !node->is_held;
+    out->is_shutting_down = node->was_shutting_down;
+    if (!is_after) {
+        out->is_connecting = !node->was_online && node->is_online && !node->is_shutting_down;
+        out->is_disconnecting = node->is_shutting_down && !node->was_shutting_down;
+        out->is_online = node->was_online;
+        out->is_unclean = node->was_unclean || (node->is_live && node->is_unclean);
+    } else if (!connection || connection->running_on.count == 0) {
+        out->is_online = out->is_online && node->is_held;
+    } else if (!out->is_unclean && !connection->is_failed) {
+        out->is_online = !node->is_live || node->is_guest || !node->fence || out->is_online;
+        out->is_pending = false;
+    }
+}
+
 static struct mu_plan_node *
 nodes_fill(struct mu_sched *sched, bool is_after)
 {
@@ -644,6 +671,9 @@ nodes_fill(struct mu_sched *sched, bool is_after)
             .is_in_maintenance = node->is_in_maintenance,
             .is_shutting_down = node->is_shutting_down,
         };
+        if (node->is_remote) {
+            remote_fill(node, is_after, &nodes[i]);
+        }
     }
     return nodes;
 }
@@ -774,7 +804,6 @@ mu_result_make(struct mu_sched *sched)
     plan->actions = actions;
     plan->actions_count = picked.count;
     plan->nodes_before = nodes_fill(sched, false);
-    plan->nodes_after = nodes_fill(sched, true);
     plan->nodes_count = sched->nodes_count;
     plan->before = sched->before;
     plan->before_count = sched->before_count;
@@ -787,6 +816,7 @@ mu_result_make(struct mu_sched *sched)
         sched->annotator->actions(sched, ordered, actions, plan);
     }
     actions_play(sched, ordered, picked.count);
+    plan->nodes_after = nodes_fill(sched, true);
     after = placements_list(sched, &plan->after_count);
     if (sched->annotator) {
         sched->annotator->placements(sched, plan, after);

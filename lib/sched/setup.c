@@ -7,12 +7,14 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "model/config_bundle.h"
 #include "model/device.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "model/option.h"
 #include "model/rule.h"
 #include "sched/assign.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/score.h"
 
@@ -61,6 +63,13 @@ utilization_read_node(struct mu_sched *sched, struct mu_sched_node *node)
     }
 }
 
+/* A remote node that has left the configuration is there only to be emptied. */
+static bool
+is_removed_node(const struct mu_sched_node *node)
+{
+    return node->is_remote && !node->config;
+}
+
 static void
 nodes_make(struct mu_sched *sched)
 {
@@ -70,6 +79,7 @@ nodes_make(struct mu_sched *sched)
     sched->words = (status->nodes_count + 63) / 64;
     sched->nodes = mu_arena_new(sched->arena, struct mu_sched_node,
                                 status->nodes_count + 1);
+    mu_index_init(&sched->nodes_by_name, sched->arena);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
 
@@ -80,8 +90,12 @@ nodes_make(struct mu_sched *sched)
         node->discovers = true;
         if (node->config) {
             node->score = node->config->score;
-            node->is_remote = node->config->kind == MU_NODE_REMOTE;
         }
+        node->is_remote = node->config ? node->config->kind == MU_NODE_REMOTE
+                                       : node->status->is_remote;
+        node->is_live = node->is_remote && node->status->remote_state != MU_REMOTE_STATE_UNSET;
+        sched->has_remote |= node->is_remote && !status->is_without_remote;
+        (void)mu_index_add(&sched->nodes_by_name, node->name, i);
         utilization_read_node(sched, node);
         if (node->status->resources_count > sched->near_count) {
             sched->near_count = node->status->resources_count;
@@ -257,14 +271,28 @@ traits_read_common(struct reader *reader, struct mu_traits *traits,
     }
 }
 
+/* Pacemaker's default for clone-max counts the nodes of only those bundles that come first. */
+static bool
+is_later_replica(const struct reader *reader, uint32_t node)
+{
+    const struct mu_config_node *config = reader->sched->nodes[node].config;
+
+    return config && config->is_implied && config->connection > reader->context.resource &&
+           config->remote_kind == MU_REMOTE_KIND_BUNDLE;
+}
+
 static void
 traits_read_clone(struct reader *reader, struct mu_traits *traits)
 {
     struct mu_sched *sched = reader->sched;
     const struct mu_config_resource *config =
         &sched->config->resources[reader->context.resource];
-    int32_t nodes = sched->nodes_count > 0 ? (int32_t)sched->nodes_count : 1;
+    int32_t nodes = 0;
 
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        nodes += is_removed_node(&sched->nodes[i]) || is_later_replica(reader, i) ? 0 : 1;
+    }
+    nodes = nodes > 0 ? nodes : 1;
     traits->is_notify = bool_read(reader, "notify", false);
     traits->is_ordered = bool_read(reader, "ordered", false);
     traits->is_interleave = bool_read(reader, "interleave", false);
@@ -278,7 +306,7 @@ traits_read_clone(struct reader *reader, struct mu_traits *traits)
     traits->promoted_node_max = int_read(
         reader, "promoted-node-max", int_read(reader, "master-node-max", 1));
     traits->is_unique = mu_params_is_unique(&reader->context);
-    if (!traits->is_unique && traits->clone_node_max > 1) {
+    if (!traits->is_unique && traits->clone_node_max > 1 && !config->is_implied) {
         mu_explain_warn(sched,
                         mu_text_make(sched->arena,
                                      "clone \"%s\": clone-node-max=%d is "
@@ -315,6 +343,33 @@ utilization_read(struct mu_sched *sched, uint32_t config_index,
 }
 
 static void
+traits_read_connection(struct reader *reader, struct mu_traits *traits)
+{
+    const struct mu_config_resource *config =
+        &reader->sched->config->resources[reader->context.resource];
+    const char *interval = mu_params_lookup_param(&reader->context, "reconnect_interval");
+
+    if (!meta_read(reader, "requires")) {
+        traits->requires = MU_REQUIRES_QUORUM;
+    }
+    if (config->container != MU_CONFIG_NONE) {
+        uint32_t node = mu_state_find_node(reader->sched, config->id);
+
+        /* Pacemaker closes the connection during the migration of a guest unless told otherwise.
+         * A live cluster would take a guest that is out of reach for so long for lost. */
+        if (node != MU_STATE_NONE && reader->sched->nodes[node].is_live && config->is_implied) {
+            traits->allows_migrate = bool_read(
+                reader, "allow-migrate", reader->sched->traits[config->container].allows_migrate);
+        }
+        return;
+    }
+    traits->allows_migrate = bool_read(reader, "allow-migrate", true);
+    if (interval && mu_text_parse_duration(interval, &traits->reconnect_ms) == 0) {
+        traits->failure_timeout_ms = traits->reconnect_ms;
+    }
+}
+
+static void
 traits_read(struct mu_sched *sched, uint32_t config_index)
 {
     const struct mu_config_resource *config =
@@ -334,6 +389,18 @@ traits_read(struct mu_sched *sched, uint32_t config_index)
         traits->is_unchained = !bool_read(&reader, "ordered", true);
         traits->is_uncolocated = !bool_read(&reader, "collocated", true);
     }
+    if (config->remote_node != MU_CONFIG_NONE) {
+        traits_read_connection(&reader, traits);
+    }
+    if (config->kind == MU_RESOURCE_BUNDLE) {
+        traits->is_interleave = bool_read(&reader, "interleave", false);
+        traits->has_unused_notify = bool_read(&reader, "notify", false);
+    } else if (config->kind == MU_RESOURCE_PRIMITIVE && config->parent != MU_CONFIG_NONE &&
+               sched->config->resources[config->parent].is_implied) {
+        traits->is_notify = bool_read(&reader, "notify", false);
+    }
+    traits->has_host_attributes =
+        mu_text_equal_or_null(meta_read(&reader, "container-attribute-target"), "host");
     utilization_read(sched, config_index, &traits->utilization);
 }
 
@@ -370,6 +437,9 @@ resource_set_flags(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
     resource->is_fence_device = resource->agent_class == MU_AGENT_FENCE &&
                                 resource->kind == MU_RESOURCE_PRIMITIVE;
+    resource->is_connection = mu_config_is_connection(resource->provider, resource->type);
+    resource->remote_node = MU_STATE_NONE;
+    resource->guest_node = MU_STATE_NONE;
     resource->role = MU_ROLE_STOPPED;
     resource->next_role = MU_ROLE_UNKNOWN;
     resource->is_unassigned = true;
@@ -384,12 +454,17 @@ resource_set_flags(struct mu_sched *sched, struct mu_sched_resource *resource)
 static void
 scores_init(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
+    /* A guest's connection follows its container, whichever nodes that opts in to. */
+    bool is_anywhere = sched->options->symmetric_cluster ||
+                       (resource->is_connection && resource->config != MU_STATE_NONE &&
+                        sched->config->resources[resource->config].container != MU_CONFIG_NONE);
+
     resource->scores =
         mu_arena_new(sched->arena, int32_t, sched->nodes_count + 1);
     resource->known =
         mu_arena_new(sched->arena, uint64_t, (size_t)sched->words + 1);
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        resource->scores[i] = sched->options->symmetric_cluster
+        resource->scores[i] = is_anywhere && !is_removed_node(&sched->nodes[i])
                                   ? sched->nodes[i].score
                                   : MU_SCORE_ABSENT;
     }
@@ -483,6 +558,20 @@ instances_make(struct mu_sched *sched, struct mu_sched_resource *clone)
     }
 }
 
+static void
+containers_make(struct mu_sched *sched, struct mu_sched_resource *bundle)
+{
+    uint32_t count = (uint32_t)bundle->traits->clone_max;
+
+    bundle->counts = mu_arena_new(sched->arena, uint32_t, sched->nodes_count + 1);
+    bundle->children = mu_arena_new(sched->arena, struct mu_sched_resource *, (size_t)count + 1);
+    for (uint32_t i = 0; i < count; i++) {
+        bundle->children[bundle->children_count++] = resource_make(
+            sched, mu_config_bundle_replica(sched->config, bundle->config, i).container, bundle,
+            NULL);
+    }
+}
+
 /* 'number' is the instance number as text, or null outside of clones. Groups
  * hold primitives only and clones hold groups or primitives: the recursion is
  * three deep. */
@@ -526,6 +615,8 @@ resource_make(struct mu_sched *sched, uint32_t config_index,
         }
     } else if (config->kind == MU_RESOURCE_CLONE) {
         instances_make(sched, resource);
+    } else if (config->kind == MU_RESOURCE_BUNDLE) {
+        containers_make(sched, resource);
     }
     return resource;
 }
@@ -585,33 +676,45 @@ setup_warn_devices(struct mu_sched *sched)
     }
 }
 
-/* What is kept but not run yet is said, not passed over in silence. */
-static void
-unplanned_warn(struct mu_sched *sched)
+/* Tells whether nothing is planned for the top-level resource 'index'. */
+static bool
+is_left_alone(const struct mu_sched *sched, uint32_t index)
 {
-    unheeded_warn(sched);
-    setup_warn_devices(sched);
+    const struct mu_config *config = sched->config;
+    const struct mu_config_resource *top = &config->resources[index];
+
+    if (!top->is_only_kept) {
+        return false;
+    }
+    if (sched->status->is_without_remote) {
+        return true;
+    }
+    /* A connection that cannot have a node: the configuration warns of it. */
+    for (uint32_t i = index;
+         i < config->resources_count && mu_config_outermost(config, i) == index; i++) {
+        const struct mu_config_resource *part = &config->resources[i];
+
+        if (mu_config_is_connection(part->provider, part->type) &&
+            part->remote_node == MU_CONFIG_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What is kept but not run is said, not passed over in silence. */
+static void
+left_alone_warn(struct mu_sched *sched)
+{
     for (uint32_t i = 0; i < sched->config->resources_count; i++) {
         const struct mu_config_resource *one = &sched->config->resources[i];
 
         if (one->is_only_kept && one->parent == MU_CONFIG_NONE) {
-            mu_explain_warn(
-                sched,
-                mu_text_make(sched->arena,
-                             "%s \"%s\" is not started: %s are "
-                             "not supported",
-                             mu_names_resource_kind(one->kind), one->id,
-                             one->kind == MU_RESOURCE_BUNDLE ? "bundles"
-                                                             : "remote nodes"));
-        }
-    }
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (sched->nodes[i].is_remote) {
-            mu_explain_warn(
-                sched, mu_text_make(sched->arena,
-                                    "node \"%s\" runs no resources: remote "
-                                    "nodes are not supported",
-                                    sched->nodes[i].name));
+            mu_explain_warn(sched,
+                            mu_text_make(sched->arena,
+                                         "%s \"%s\" is not started: a cluster node runs a release "
+                                         "without remote nodes and bundles; upgrade every node",
+                                         mu_names_resource_kind(one->kind), one->id));
         }
     }
 }
@@ -630,6 +733,26 @@ top_cmp(const void *a, const void *b)
         return (*left)->index < (*right)->index ? -1 : 1;
     }
     return 0;
+}
+
+/* What a bundle has besides its containers is at the top level too. */
+static void
+top_make(struct mu_sched *sched, uint32_t index)
+{
+    const struct mu_config_resource *config = &sched->config->resources[index];
+    struct mu_sched_resource *made;
+
+    if (config->bundle) {
+        mu_bundle_read_traits(sched, index);
+    }
+    made = resource_make(sched, index, NULL, NULL);
+    *mu_vec_add(sched->arena, &sched->top) = made;
+    for (uint32_t i = 0; config->bundle && i < config->children_count; i++) {
+        if (!sched->by_config[config->first_child + i]) {
+            made = resource_make(sched, config->first_child + i, NULL, NULL);
+            *mu_vec_add(sched->arena, &sched->top) = made;
+        }
+    }
 }
 
 void
@@ -670,13 +793,15 @@ mu_setup_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < config->resources_count; i++) {
         traits_read(sched, i);
     }
-    unplanned_warn(sched);
+    unheeded_warn(sched);
+    setup_warn_devices(sched);
     sched->known_warnings_count = (uint32_t)sched->warnings.count;
+    if (sched->status->is_without_remote) {
+        left_alone_warn(sched);
+    }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (config->resources[i].parent == MU_CONFIG_NONE &&
-            !config->resources[i].is_only_kept) {
-            *mu_vec_add(sched->arena, &sched->top) =
-                resource_make(sched, i, NULL, NULL);
+        if (config->resources[i].parent == MU_CONFIG_NONE && !is_left_alone(sched, i)) {
+            top_make(sched, i);
         }
     }
     if (sched->top.count > 0) {
@@ -703,6 +828,9 @@ removed_traits_read(struct mu_sched *sched,
     traits_read_common(&reader, traits,
                        known->class_name &&
                            strcmp(known->class_name, "stonith") == 0);
+    if (mu_config_is_connection(known->provider, known->type) && !meta_read(&reader, "requires")) {
+        traits->requires = MU_REQUIRES_QUORUM;
+    }
     traits->is_unique = true;
     return traits;
 }
@@ -901,10 +1029,16 @@ struct mu_sched_resource *
 mu_setup_find_known(struct mu_sched *sched, uint32_t node,
                     const struct mu_status_resource *known, uint32_t at)
 {
+    const struct mu_sched_replica *replica = sched->nodes[node].replica;
     struct mu_sched_resource *resource = setup_find_at(sched, known->id, at);
     struct mu_sched_resource *clone;
     uint32_t config;
 
+    if (replica && replica->instance && !replica->instance->is_unique &&
+        config_find(sched, known->id) == replica->instance->config) {
+        replica->instance->known_as = known->id;
+        return replica->instance;
+    }
     if (resource && resource->kind != MU_RESOURCE_PRIMITIVE) {
         return NULL;
     }
@@ -926,6 +1060,9 @@ mu_setup_find_known(struct mu_sched *sched, uint32_t node,
         if (!clone || clone->is_unique) {
             return NULL;
         }
+    }
+    if (clone->bundle) {
+        return NULL; /* It is not in a replica there. */
     }
     resource = anonymous_find(sched, node, clone, config);
     if (resource) {

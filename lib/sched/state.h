@@ -147,6 +147,8 @@ enum mu_order_flag {
     MU_ORDER_IF_UNMIGRATABLE = 1 << 17, /* Not if 'first' migrates. */
     MU_ORDER_FIRST_ELSE_THEN = 1 << 18, /* 'then' is done if 'first' cannot. */
     MU_ORDER_SPARING = 1 << 19, /* So that a healthy service runs on. */
+    MU_ORDER_NEEDED = 1 << 20,  /* As ORDERED, also if 'first' is the stop of a migration. */
+    MU_ORDER_UNLESS_STOPPING = 1 << 21, /* Void if 'first' cannot start what is active. */
 };
 
 struct mu_sched_resource;
@@ -296,6 +298,7 @@ struct mu_traits {
     bool has_stickiness;
     int32_t migration_threshold;
     int64_t failure_timeout_ms;
+    int64_t reconnect_ms; /* Connections: reconnect_interval, or 0. */
     bool is_managed;
     bool is_in_maintenance;
     bool is_critical;
@@ -307,6 +310,8 @@ struct mu_traits {
     bool is_interleave;
     bool is_unique;
     bool is_promotable;
+    bool has_host_attributes; /* container-attribute-target=host */
+    bool has_unused_notify;   /* A bundle with notify=true, which only its primitive obeys. */
     bool has_block_op; /* Some operation has on-fail=block. */
     int32_t clone_max;
     int32_t clone_node_max;
@@ -325,6 +330,15 @@ struct mu_traits {
 struct mu_sched_keys {
     struct mu_map newest; /* Key to the newest of 'items', one more. */
     MU_VEC(struct mu_sched_action *) items; /* Oldest first. */
+};
+
+/* One replica of a bundle; see bundle.h. */
+struct mu_sched_replica {
+    struct mu_sched_resource *container;
+    struct mu_sched_resource *address;    /* Or null. */
+    struct mu_sched_resource *connection; /* Null if the bundle has no primitive. */
+    struct mu_sched_resource *instance;   /* What runs inside, or null. */
+    uint32_t node;                        /* The node inside, or NONE. */
 };
 
 struct mu_notify_data;
@@ -384,6 +398,18 @@ struct mu_sched_resource {
     bool is_half_moved; /* By a live migration: it does no work, and no start
                            must find it. */
 
+    bool is_connection; /* ocf:pacemaker:remote */
+    bool is_probed;     /* Clones: the instances are in the order for probes. */
+    bool is_settled;    /* A connection that rather stays where it is. */
+    bool is_restored;   /* A connection that is started although it is not managed. */
+    bool must_restart;  /* A container: something in it has failed. */
+    uint32_t remote_node; /* Connections: the node that it leads to, or NONE. */
+    uint32_t fenced_on;   /* Top-level: the node being fenced, one more, if a part is there. */
+    uint32_t guest_node;  /* Containers: the node inside, or NONE. */
+    struct mu_sched_resource *container; /* Or null. */
+    const char *former_container;        /* Removed resources: what the history names. */
+    MU_VEC(struct mu_sched_resource *) launched; /* Those whose container it is. */
+
     int32_t *scores;    /* Per node; MU_SCORE_ABSENT: no candidate. */
     int32_t *role_scores; /* Clones whose roles are settled: per node, what
                              speaks for being promoted there. */
@@ -432,6 +458,13 @@ struct mu_sched_resource {
     struct mu_notify_data *notify_promote;
     struct mu_notify_data *notify_demote;
     uint32_t promoted_count;
+    bool is_casting; /* Clones: the choice of roles has begun to count colocations. */
+
+    struct mu_sched_resource *bundle; /* The bundle that it is part of, or null. */
+    struct mu_sched_replica *replica; /* The replica that it is part of, or null. */
+    struct mu_sched_replica *replicas;        /* Bundles: one for each child, by number. */
+    struct mu_sched_resource *contents;       /* Bundles: the clone inside, or null. */
+    MU_VEC(struct mu_sched_resource *) parts; /* Bundles: those that are not children. */
 };
 
 struct mu_sched_node {
@@ -450,7 +483,15 @@ struct mu_sched_node {
     int64_t shutdown_ms; /* Since when; 0: not known. */
     bool is_unseen;
     bool is_held;   /* Nothing may be planned there; it is kept as it is. */
-    bool is_remote; /* Remote and guest nodes: kept, not run. */
+    bool is_remote; /* A remote, guest or bundle node. The next ones are for those: */
+    bool is_guest;    /* Its connection has a container. */
+    bool is_live;     /* The status has its 'remote_state'. */
+    bool is_judged;   /* See mu_remote_judge(). */
+    bool needs_reset; /* It is to be fenced, or its container to be stopped. */
+    bool was_online;  /* Before the connections were placed, as the next two. */
+    bool was_unclean;
+    bool was_shutting_down;
+    struct mu_sched_resource *connection; /* Or null. */
     bool is_expected_up;
     bool discovers; /* Probes are wanted. */
     bool is_unhealthy;
@@ -469,6 +510,7 @@ struct mu_sched_node {
     const char *unclean_resource;
     const char *standby_cause; /* What failed there with on-fail=standby. */
     const char *fence_flight;
+    const struct mu_sched_replica *replica; /* The replica that it is inside of, or null. */
     MU_VEC(struct mu_sched_resource *) running;
 };
 
@@ -515,6 +557,7 @@ struct mu_sched {
     bool has_fence_device;
     bool has_unfencing;
     bool has_removed;
+    bool has_remote; /* There are remote nodes. */
     bool can_fence_at_all;
     bool is_maintenance;
     bool is_fencing_enabled;
@@ -527,6 +570,9 @@ struct mu_sched {
 
     struct mu_sched_node *nodes;
     uint32_t nodes_count;
+    struct mu_index nodes_by_name;
+    MU_VEC(uint32_t) awaited; /* Remote nodes that are about to be connected for the first time. */
+    int32_t *remote_bans; /* With reasons only: -INFINITY for every remote node. */
     uint32_t words; /* 64-bit words of a bit set of nodes. */
     uint32_t coordinator;
 
@@ -595,12 +641,7 @@ mu_state_is_infinite(int32_t score)
 static inline uint32_t
 mu_state_find_node(const struct mu_sched *sched, const char *name)
 {
-    for (uint32_t i = 0; name && i < sched->nodes_count; i++) {
-        if (strcmp(sched->nodes[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return MU_STATE_NONE;
+    return mu_index_find(&sched->nodes_by_name, name);
 }
 
 /* What runs there is known to run. */
@@ -654,11 +695,26 @@ mu_state_is_clone(const struct mu_sched_resource *resource)
     return resource->kind == MU_RESOURCE_CLONE;
 }
 
+/* A clone, or a bundle: its children are instances. */
+static inline bool
+mu_state_has_instances(const struct mu_sched_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_CLONE || resource->kind == MU_RESOURCE_BUNDLE;
+}
+
+/* The clone inside a bundle, or an instance of it. */
+static inline bool
+mu_state_is_contents(const struct mu_sched_resource *resource)
+{
+    return resource->bundle && (mu_state_is_clone(resource) ||
+                                (resource->parent && mu_state_is_clone(resource->parent)));
+}
+
 /* The outermost group or clone that 'resource' is part of, or itself. */
 static inline struct mu_sched_resource *
 mu_state_top(struct mu_sched_resource *resource)
 {
-    while (resource->parent) {
+    while (resource->parent && resource->parent->kind != MU_RESOURCE_BUNDLE) {
         resource = resource->parent;
     }
     return resource;
@@ -669,7 +725,7 @@ mu_state_top(struct mu_sched_resource *resource)
 static inline void
 mu_state_note_change(struct mu_sched_resource *resource)
 {
-    for (; resource; resource = resource->parent) {
+    for (; resource; resource = resource->parent ? resource->parent : resource->bundle) {
         resource->changes++;
     }
 }
@@ -678,7 +734,9 @@ mu_state_note_change(struct mu_sched_resource *resource)
 static inline void
 mu_state_note_place(struct mu_sched_resource *resource)
 {
-    mu_state_top(resource)->places++;
+    for (; resource; resource = resource->parent) {
+        resource->places++;
+    }
 }
 
 /* The clone that 'resource' is an instance of, or null. */

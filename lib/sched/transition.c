@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "sched/action.h"
+#include "sched/bundle_plan.h"
 #include "sched/clone.h"
 #include "sched/explain.h"
 #include "sched/fence.h"
@@ -517,6 +518,7 @@ mu_transition_act(struct mu_sched *sched, struct mu_sched_resource *resource)
         mu_clone_act(sched, resource);
         break;
     case MU_RESOURCE_BUNDLE:
+        mu_bundle_plan_act(sched, resource);
         break;
     }
 }

@@ -173,9 +173,9 @@ mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item)
     return !view->is_open && (!view->cib || is_about_hidden(view, item));
 }
 
-/* Exit reasons can quote any parameter, and attributes can be named after a resource. */
+/* Exit reasons and attributes can quote a parameter; attributes can be named after a resource. */
 static void
-status_clean(const struct mu_acl_view *view, struct mu_doc *doc)
+status_clean(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena *arena)
 {
     struct mu_doc_element *status =
         mu_doc_edit(doc, mu_doc_first_named(mu_doc_root(doc), "status"));
@@ -183,6 +183,7 @@ status_clean(const struct mu_acl_view *view, struct mu_doc *doc)
 
     for (struct mu_doc_element *one = status; one; one = next) {
         const char *name = mu_doc_is(one, "nvpair") ? mu_doc_get(one, "name") : NULL;
+        const char *value = name ? mu_doc_get(one, "value") : NULL;
         const char *reason = mu_doc_get(one, "exit-reason");
         json_t *clean = reason && *reason ? text_clean(view, "exit-reason", reason) : NULL;
 
@@ -193,6 +194,12 @@ status_clean(const struct mu_acl_view *view, struct mu_doc *doc)
         json_decref(clean);
         if (name && is_hidden_attribute(view, name, strlen(name))) {
             mu_doc_remove(one);
+        } else if (value && is_sentence(NULL, value)) {
+            const char *masked = mu_secret_values_mask(arena, &view->secrets, value);
+
+            if (masked != value) {
+                mu_doc_set(one, "value", masked);
+            }
         }
     }
 }
@@ -222,7 +229,7 @@ xml_clean(struct mu_acl_view *view, const json_t *xml)
                     doc, &view->user),
         &arena);
     mu_acl_partial_adapt_history(&arena, doc, seen);
-    status_clean(view, seen);
+    status_clean(view, seen, &arena);
     mu_text_buffer_init(&text, &arena);
     mu_doc_write_pretty(mu_doc_root(seen), 0, &text);
     result = json_stringn(text.data, text.length);

@@ -117,7 +117,9 @@ mu_show_balance(const struct mu_balance *balance, const struct mu_balance_obstac
     json_t *obstacles = json_array();
 
     for (uint32_t i = 0; i < balance->nodes_count; i++) {
-        (void)json_array_append_new(nodes, node_build(&balance->nodes[i]));
+        if (!balance->nodes[i].is_bundle) {
+            (void)json_array_append_new(nodes, node_build(&balance->nodes[i]));
+        }
     }
     for (uint32_t i = 0; i < balance->moves_count; i++) {
         (void)json_array_append_new(moves, move_build(balance, &balance->moves[i], arena));

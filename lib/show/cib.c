@@ -24,9 +24,11 @@ nodes_build(const struct mu_state *state)
     json_t *nodes = json_array();
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        (void)json_array_append_new(
-            nodes, json_pack("{s:I, s:s}", "id", (json_int_t)state->nodes[i].id,
-                             "name", state->nodes[i].name));
+        if (mu_state_is_voter(&state->nodes[i])) {
+            (void)json_array_append_new(
+                nodes, json_pack("{s:I, s:s}", "id", (json_int_t)state->nodes[i].id,
+                                 "name", state->nodes[i].name));
+        }
     }
     return nodes;
 }

@@ -97,14 +97,11 @@ fencing_fault(const json_t *results, const char *name, struct mu_arena *arena)
 
     json_array_foreach(results, i, node)
     {
-        const json_t *ways = json_object_get(node, "devices");
-        const char *own = json_string_value(json_object_get(node, "node"));
-
-        if (!own || strcmp(own, name) != 0 ||
-            json_is_true(json_object_get(node, "can_be_fenced"))) {
+        if (json_is_true(json_object_get(node, "can_be_fenced")) ||
+            !mu_text_equal_or_null(json_string_value(json_object_get(node, "node")), name)) {
             continue;
         }
-        json_array_foreach(ways, k, way)
+        json_array_foreach(json_object_get(node, "devices"), k, way)
         {
             const char *text = json_string_value(json_object_get(way, "text"));
             const char *device =
@@ -125,7 +122,10 @@ fault_of(const struct mu_sight *sight, const struct mu_state_node *node,
     const struct mu_config *config = sight->state->config;
     struct mu_audit_fault fault = {.node = node->name};
 
-    if (node->state != MU_NODE_STATE_ACTIVE) {
+    /* A guest is fenced by the stop of its container, and an armed remote node by its lease. */
+    if (node->state != MU_NODE_STATE_ACTIVE ||
+        (!mu_state_is_voter(node) &&
+         (node->remote.kind != MU_REMOTE_KIND_REMOTE || node->remote.watchdog_ms > 0))) {
         return fault;
     }
     fault.disk = text_get(sight->readings.disks, node->name, arena);
@@ -265,6 +265,9 @@ static struct fencing
 fencing_of(const struct mu_leases *leases, const struct mu_state_node *node, const char *devices,
            struct mu_arena *arena)
 {
+    if (!mu_state_is_voter(node)) {
+        leases = NULL;
+    }
     for (uint32_t i = 0; leases && i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_fenceable means = {.snapshot = leases->snapshot, .leases = leases};
 
@@ -306,6 +309,9 @@ node_add(const struct mu_sight *sight, const struct mu_leases *leases,
             .remedy = fault.fencing == no_device && !leases
                           ? "if the node fails, its resources will not be recovered; add a fence "
                             "device for it, or run: muster configure property self-fencing=true"
+                      : fault.fencing == no_device && !mu_state_is_voter(node)
+                          ? "if the node fails, its resources will not be recovered; add a fence "
+                            "device for it, or give it a watchdog"
                           : "if the node fails, its resources will not be recovered; for "
                             "details, run: muster fence check"};
     } else if (are_devices_due && fencing.device) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/health.h"
 
-#include <string.h>
-
+#include "model/config_bundle.h"
+#include "show/history_index.h"
 #include "whatif/wanted.h"
 
 /* Returns whether a pending fencing has failed with every device. */
@@ -19,28 +19,15 @@ is_fencing_stuck(const struct mu_state *state)
     return false;
 }
 
-static bool
-has_failed(const struct mu_state *state, const char *resource)
-{
-    struct mu_state_history_cursor cursor = {0};
-    const struct mu_state_history *row;
-
-    while ((row = mu_state_next_history(state, &cursor))) {
-        if (row->slot == MU_SLOT_FAILURE && strcmp(row->op.resource, resource) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* 'copies' are all instances of one primitive. A busy cluster might yet place a
  * resource that the current plan does not, as after a probe or a promotion;
  * that is not assumed for a resource that has failed. */
 static bool
-is_down(const struct mu_sight *sight, struct mu_tree_item *const *copies,
-        uint32_t count, enum mu_role wanted)
+is_down(const struct mu_sight *sight, struct mu_history_index *histories,
+        struct mu_tree_item *const *copies, uint32_t count, enum mu_role wanted)
 {
     bool is_placed = false;
+    bool is_paused = false;
 
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_tree_item *one = copies[i];
@@ -49,18 +36,44 @@ is_down(const struct mu_sight *sight, struct mu_tree_item *const *copies,
             (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED)) {
             return false;
         }
+        is_paused |= one->is_unknown && sight->snapshot->status->is_remote_fencing_paused;
         is_placed =
             is_placed || (one->after && one->after->role > MU_ROLE_STOPPED &&
                           !one->is_blocked);
     }
-    return sight->is_idle || is_fencing_stuck(sight->state) ||
-           (!is_placed && has_failed(sight->state, copies[0]->resource));
+    return sight->is_idle || is_paused || is_fencing_stuck(sight->state) ||
+           (!is_placed && mu_history_index_find(histories, copies[0]->resource).has_failed);
+}
+
+/* The service of a bundle without a primitive is its containers. */
+static bool
+is_bundle_down(const struct mu_sight *sight, struct mu_history_index *histories,
+               const struct mu_tree_item *bundle, const enum mu_role *roles)
+{
+    bool has_wanted = false;
+
+    if (bundle->kind != MU_RESOURCE_BUNDLE ||
+        mu_config_bundle_primitive(sight->snapshot->config, bundle->index) != MU_CONFIG_NONE) {
+        return false;
+    }
+    for (size_t i = 0; i < bundle->children.count; i++) {
+        struct mu_tree_item *const *part = &bundle->children.items[i];
+
+        if ((*part)->part == MU_TREE_PART_CONTAINER && roles[(*part)->index] > MU_ROLE_STOPPED) {
+            if (!is_down(sight, histories, part, 1, MU_ROLE_STARTED)) {
+                return false;
+            }
+            has_wanted = true;
+        }
+    }
+    return has_wanted;
 }
 
 json_t *
 mu_health_list_down(const struct mu_sight *sight, const struct mu_tree *tree,
                     struct mu_arena *arena)
 {
+    struct mu_history_index histories = {.state = sight->state, .arena = arena};
     json_t *down = json_array();
     const enum mu_role *roles;
 
@@ -69,18 +82,32 @@ mu_health_list_down(const struct mu_sight *sight, const struct mu_tree *tree,
     }
     roles = mu_wanted_roles(arena, sight->snapshot, sight->plan);
     for (uint32_t i = 0, end; i < tree->instances_count; i = end) {
-        uint32_t index = tree->instances[i]->index;
+        const struct mu_tree_item *first = tree->instances[i];
+        uint32_t index = first->index;
+        enum mu_role wanted = index == MU_CONFIG_NONE ? MU_ROLE_STOPPED : roles[index];
 
+        /* The plan does not manage what waits for a paused fencing. */
+        if (index != MU_CONFIG_NONE && wanted == MU_ROLE_STOPPED && first->is_unknown &&
+            first->is_managed && !first->is_disabled &&
+            sight->snapshot->status->nodes[first->nodes[0]].is_remote) {
+            wanted = MU_ROLE_STARTED;
+        }
         end = i + 1;
         while (end < tree->instances_count &&
                tree->instances[end]->index == index) {
             end++;
         }
-        if (index != MU_CONFIG_NONE && roles[index] > MU_ROLE_STOPPED &&
-            is_down(sight, &tree->instances[i], end - i, roles[index])) {
+        if (wanted > MU_ROLE_STOPPED && !first->is_connection &&
+            !sight->snapshot->config->resources[index].is_implied &&
+            is_down(sight, &histories, &tree->instances[i], end - i, wanted)) {
             (void)json_array_append_new(
                 down,
                 json_string(sight->snapshot->config->resources[index].id));
+        }
+    }
+    for (size_t i = 0; i < tree->items.count; i++) {
+        if (is_bundle_down(sight, &histories, tree->items.items[i], roles)) {
+            (void)json_array_append_new(down, json_string(tree->items.items[i]->id));
         }
     }
     return down;

@@ -5,7 +5,7 @@
 /* Health: which wanted services are down with no recovery under way?
  *
  * A service is up if an instance that has not failed has the wanted role (see
- * whatif/wanted.h) on a node that is not unclean. */
+ * whatif/wanted.h) on a node that is not unclean. A connection is no service. */
 
 #include "show/sight.h"
 #include "show/tree.h"

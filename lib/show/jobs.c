@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/text.h"
 #include "load/load.h"
 #include "replica/job_scene.h"
@@ -20,6 +21,7 @@ struct view {
     const struct mu_show_jobs_call *call;
     struct mu_arena *scratch;
     struct mu_job_scene scene;
+    const char *why_unstored; /* Why the job table cannot change, or null. */
 };
 
 static void
@@ -65,10 +67,12 @@ runs_add(const struct view *view, const struct mu_job *job, json_t *row, uint32_
         if (run->job == job->id && index >= first && index <= last) {
             (void)json_array_append_new(
                 json_object_get(row, "runs"),
-                json_pack("{s:I, s:I, s:s?, s:o, s:I, s:b}", "part", (json_int_t)index, "run",
+                json_pack("{s:I, s:I, s:s?, s:o, s:I, s:b, s:b}", "part", (json_int_t)index, "run",
                           (json_int_t)run->number, "node", mu_show_node(view->state, run->node_id),
                           "since", mu_show_time(run->granted_ms), "tries", (json_int_t)run->tries,
-                          "stopping", run->stop != MU_JOB_STOP_NONE));
+                          "stopping", run->stop != MU_JOB_STOP_NONE, "finished",
+                          view->why_unstored && view->call->core &&
+                              mu_core_has_run_ended(view->call->core, run)));
         }
     }
 }
@@ -78,6 +82,9 @@ reason_put(const struct view *view, const struct mu_job *job, json_t *row)
 {
     const char *why = job->ended_ms ? NULL : mu_job_why(&view->scene, job, view->scratch);
 
+    if (job->running > 0 && view->why_unstored) {
+        why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
+    }
     if (why) {
         put(row, "reason", mu_show_job_text(why, view->scratch));
     }
@@ -213,25 +220,18 @@ status_put(const struct view *view, const struct mu_job_results *results, json_t
     }
 }
 
-static bool
-is_running_on(const struct view *view, const struct mu_job *job, uint32_t node_id)
-{
-    const struct mu_jobs *jobs = &view->state->jobs;
-
-    for (uint32_t i = 0; job->running > 0 && i < jobs->runs_count; i++) {
-        if (jobs->runs[i].job == job->id && jobs->runs[i].node_id == node_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* One entry for each node that runs a task of 'job', which may be null. */
 static json_t *
 usage_json(const struct view *view, const struct mu_job *job)
 {
+    const struct mu_jobs *jobs = &view->state->jobs;
     json_t *nodes = json_array();
+    struct mu_map tasks; /* By node ID. */
 
+    mu_map_init(&tasks, view->scratch);
+    for (uint32_t i = 0; job && job->running > 0 && i < jobs->runs_count; i++) {
+        *mu_map_at(&tasks, jobs->runs[i].node_id) += jobs->runs[i].job == job->id;
+    }
     for (uint32_t i = 0; job && i < view->state->nodes_count; i++) {
         const struct mu_state_node *node = &view->state->nodes[i];
         const struct mu_load *load = mu_loads_find_id(view->call->loads, node->id);
@@ -239,7 +239,7 @@ usage_json(const struct view *view, const struct mu_job *job)
         int32_t cpu = used ? used->cpu_milli : MU_LOAD_UNKNOWN;
         int32_t memory = used ? used->memory_mib : MU_LOAD_UNKNOWN;
 
-        if (is_running_on(view, job, node->id)) {
+        if (mu_map_find(&tasks, node->id) > 0) {
             (void)json_array_append_new(
                 nodes, json_pack("{s:s, s:o, s:o, s:s?}", "node", node->name, "cpu_milli",
                                  number_json(cpu, cpu != MU_LOAD_UNKNOWN), "memory_mib",
@@ -284,7 +284,8 @@ one_add(const struct view *view, json_t *rows)
         runs_add(view, job, row, query->first, last);
     }
     /* A reason costs a trial placement, and "job output --follow" polls its running task. */
-    if (job && (query->first != query->last || !json_array_size(json_object_get(row, "runs")))) {
+    if (job && (query->first != query->last || view->why_unstored ||
+                !json_array_size(json_object_get(row, "runs")))) {
         reason_put(view, job, row);
     }
     if (!is_own(call, results)) {
@@ -367,7 +368,7 @@ series_put(const struct view *view, json_t *answer)
                   : json_null());
         put(answer, "superseded",
             json_boolean(!view->call->is_own_only &&
-                         mu_job_trouble_is_superseded(view->state, name, view->scratch)));
+                         mu_job_trouble_is_superseded(view->state, name)));
     }
 }
 
@@ -378,6 +379,7 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     const struct view view = {.state = state,
                               .call = call,
                               .scratch = scratch,
+                              .why_unstored = mu_job_scene_why_unstored(state, scratch),
                               .scene = mu_job_scene_make(state, call->loads, wall_ms, scratch)};
     json_t *rows = json_array();
     json_t *answer = json_pack("{s:O, s:o}", "jobs", rows, "queues", queues_json(&view));

@@ -13,18 +13,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "replica/fence_lease.h"
 #include "replica/job_trouble.h"
+#include "replica/remotes.h"
 #include "show/notes.h"
+#include "show/remote.h"
 #include "show/show.h"
 #include "show/timeline.h"
 
 enum {
     NOTES_COUNT_MAX = 2000,
-    FENCES_SEEN_MAX = MU_STATE_FENCES_MAX,
+    FENCES_SEEN_MAX = MU_STATE_FENCES_MAX + MU_NODES_COUNT_MAX,
     ID_SIZE = 32,
     OVERLAP_MS = 60000,
     SAME_TIME_MS = 2000, /* How far the times of one note differ between nodes. */
@@ -70,6 +73,8 @@ struct mu_notes {
     uint64_t numbers; /* Of the newest note. */
     json_t *ended;    /* Timelines that nobody has taken yet. */
     struct mu_timeline *timeline;
+    struct mu_arena scratch; /* Of one comparison. */
+    bool is_paused;          /* The fencing of remote nodes. */
     char newest[MU_TIME_SIZE];    /* So far the daemon before this one knew. */
     bool has_seen;                    /* The rest is meaningful. */
     struct mu_resilience_answer outlook; /* No nodes: none yet. */
@@ -103,6 +108,13 @@ struct pass { /* One comparison. */
     const struct mu_sight *sight;
     const struct mu_state *state;
     json_t *notes; /* New ones. */
+    struct mu_arena *arena;
+    /* Indexes into what was seen, plus one. */
+    struct mu_map nodes;         /* By id. */
+    struct mu_map fences;        /* By op id. */
+    struct mu_map flights;       /* By op id. */
+    struct mu_map first_flights; /* By node id. */
+    uint32_t *next_flights;      /* By flight: the next on its node. */
 };
 
 /* What a note says besides its text. */
@@ -169,6 +181,7 @@ mu_notes_new(void)
     struct mu_notes *history = calloc(1, sizeof(*history));
 
     if (history) {
+        mu_arena_init(&history->scratch, SIZE_MAX / 2);
         history->notes = json_array();
         history->ended = json_array();
         history->timeline = mu_timeline_new();
@@ -197,6 +210,7 @@ mu_notes_free(struct mu_notes *history)
         flight_forget(&history->flights[i]);
     }
     free(history->flights);
+    mu_arena_done(&history->scratch);
     mu_timeline_free(history->timeline);
     json_decref(history->notes);
     json_decref(history->ended);
@@ -242,6 +256,47 @@ note(struct pass *pass, const struct about *about, const struct link *link,
 
     mu_timeline_note(pass->history->timeline, one, pass->sight->wall_ms);
     (void)json_array_append_new(pass->notes, one);
+}
+
+static void
+pass_index(struct pass *pass)
+{
+    const struct mu_notes *history = pass->history;
+
+    mu_map_init(&pass->nodes, pass->arena);
+    mu_map_init(&pass->fences, pass->arena);
+    mu_map_init(&pass->flights, pass->arena);
+    mu_map_init(&pass->first_flights, pass->arena);
+    pass->next_flights = mu_arena_new(pass->arena, uint32_t, history->flights_count + 1);
+    for (uint32_t i = 0; i < history->nodes_count; i++) {
+        *mu_map_at(&pass->nodes, history->nodes[i].id) = i + 1;
+    }
+    for (uint32_t i = 0; i < history->fences_count; i++) {
+        *mu_map_at(&pass->fences, history->fences[i].op_id) = i + 1;
+    }
+    for (uint32_t i = history->flights_count; i > 0; i--) {
+        uint32_t *first = mu_map_at(&pass->first_flights, history->flights[i - 1].node_id);
+
+        pass->next_flights[i - 1] = *first;
+        *first = i;
+        *mu_map_at(&pass->flights, history->flights[i - 1].op_id) = i;
+    }
+}
+
+static struct seen_node *
+seen_node_find(const struct pass *pass, uint32_t id)
+{
+    uint32_t at = mu_map_find(&pass->nodes, id);
+
+    return at > 0 ? &pass->history->nodes[at - 1] : NULL;
+}
+
+static struct seen_fence *
+seen_fence_find(const struct pass *pass, uint64_t op_id)
+{
+    uint32_t at = mu_map_find(&pass->fences, op_id);
+
+    return at > 0 ? &pass->history->fences[at - 1] : NULL;
 }
 
 static void
@@ -316,30 +371,50 @@ compare_lease(struct pass *pass, const struct mu_state_node *node, const struct 
 }
 
 static void
+node_describe(const struct mu_state *state, const struct mu_state_node *node, char *text,
+              size_t size)
+{
+    const char *failure = node->remote.failure ? node->remote.failure : "";
+    const char *host = mu_show_node(state, node->executor_id);
+
+    if (mu_state_is_voter(node)) {
+        mu_text_format(text, size, "%s %s%s", node->name,
+                       node->state == MU_NODE_STATE_UNKNOWN ? "" : "is ",
+                       node_state_text(node->state));
+        return;
+    }
+    mu_text_format(text, size, "%s node %s is %s%s%s", mu_show_remote_kind(node), node->name,
+                   node->state == MU_NODE_STATE_LOST_GRACE || node->state == MU_NODE_STATE_UNKNOWN
+                       ? "not connected"
+                       : node_state_text(node->state),
+                   host       ? ", connected to "
+                   : *failure ? ": "
+                              : "",
+                   host ? host : failure);
+}
+
+static void
 compare_nodes(struct pass *pass)
 {
     struct mu_notes *history = pass->history;
 
     for (uint32_t i = 0; i < pass->state->nodes_count; i++) {
         const struct mu_state_node *node = &pass->state->nodes[i];
-        struct seen_node *seen = NULL;
+        struct seen_node *seen = seen_node_find(pass, node->id);
+        /* A remote node changes many times in one view, and not because of the view. */
+        const struct link *cause = mu_state_is_voter(node) ? &history->view_link : NULL;
         struct link link;
-        char text[256];
+        char text[512];
 
-        for (uint32_t j = 0; j < history->nodes_count; j++) {
-            seen = history->nodes[j].id == node->id ? &history->nodes[j] : seen;
-        }
         if (seen) {
             compare_lease(pass, node, seen);
         }
-        if (seen && seen->state == node->state) {
+        if (seen ? seen->state == node->state : !cause && node->state == MU_NODE_STATE_DOWN) {
             continue;
         }
-        link = link_make(&history->view_link, "n%" PRIu32 ".%" PRIu64 ".%d",
-                         node->id, pass->state->view, (int)node->state);
-        mu_text_format(text, sizeof(text), "%s %s%s", node->name,
-                       node->state == MU_NODE_STATE_UNKNOWN ? "" : "is ",
-                       node_state_text(node->state));
+        link = link_make(cause, "n%" PRIu32 ".%" PRIu64 ".%d", node->id,
+                         cause ? pass->state->view : (uint64_t)node->since_ms, (int)node->state);
+        node_describe(pass->state, node, text, sizeof(text));
         if (node->state == MU_NODE_STATE_UNCLEAN) {
             mu_timeline_begin(history->timeline, link.id, node->name, NULL,
                               pass->sight->wall_ms);
@@ -347,11 +422,8 @@ compare_nodes(struct pass *pass)
                 mu_timeline_flag(history->timeline, link.id, "was_online");
             }
         }
-        note(pass,
-             &(struct about){.kind = "node",
-                             .node = node->name,
-                             .cause = &history->view_link},
-             &link, text);
+        note(pass, &(struct about){.kind = "node", .node = node->name, .cause = cause}, &link,
+             text);
         history->trigger = link;
         if (seen) {
             seen->link = link;
@@ -401,26 +473,18 @@ compare_fences(struct pass *pass)
     for (uint32_t i = 0; i < pass->state->fences_count; i++) {
         const struct mu_state_fence *one = &pass->state->fences[i];
         const char *target = mu_show_node(pass->state, one->target_id);
-        struct seen_fence *seen = NULL;
+        struct seen_fence *seen = seen_fence_find(pass, one->op_id);
+        const struct seen_node *node = seen_node_find(pass, one->target_id);
         const struct link *cause = NULL;
         json_t *operation = NULL;
         struct link link;
         char text[512];
 
-        for (uint32_t j = 0; j < history->fences_count; j++) {
-            seen = history->fences[j].op_id == one->op_id ? &history->fences[j]
-                                                          : seen;
-        }
         if (!target || (seen && seen->state == one->state &&
                         seen->attempt == one->attempt)) {
             continue;
         }
-        cause = seen ? &seen->link : NULL;
-        for (uint32_t j = 0; j < history->nodes_count && !cause; j++) {
-            cause = history->nodes[j].id == one->target_id
-                        ? &history->nodes[j].link
-                        : NULL;
-        }
+        cause = seen ? &seen->link : node ? &node->link : NULL;
         link = link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", one->op_id,
                          one->attempt, (int)one->state);
         fence_describe(one, target, !seen, text, sizeof(text));
@@ -445,8 +509,23 @@ compare_fences(struct pass *pass)
         } else if (history->fences_count < FENCES_SEEN_MAX) {
             history->fences[history->fences_count++] =
                 (struct seen_fence){.op_id = one->op_id, .link = link};
+            *mu_map_at(&pass->fences, one->op_id) = history->fences_count;
         }
     }
+}
+
+static void
+compare_pause(struct pass *pass)
+{
+    const char *pause = mu_show_remote_check_pause(pass->state, pass->arena).text;
+    const struct link link =
+        link_make(NULL, "fp%" PRIu64 ".%" PRIu64, pass->state->view, pass->state->version);
+
+    if ((pause != NULL) != pass->history->is_paused) {
+        note(pass, &(struct about){.kind = "fencing"}, &link,
+             pause ? pause : "fencing of remote nodes is no longer paused");
+    }
+    pass->history->is_paused = pause != NULL;
 }
 
 static void
@@ -519,20 +598,6 @@ compare_config(struct pass *pass)
          &pass->history->trigger, text);
 }
 
-/* In how many slots the result of an operation stands. */
-static unsigned
-slots_count(const struct mu_state *state, int32_t call_id)
-{
-    struct mu_state_history_cursor cursor = {0};
-    const struct mu_state_history *row;
-    unsigned count = 0;
-
-    while ((row = mu_state_next_history(state, &cursor))) {
-        count += row->call_id == call_id;
-    }
-    return count;
-}
-
 /* A failure is written to two slots, with consecutive call ids. Returns whether 'row' is
  * the copy outside the failure slot. */
 static bool
@@ -551,14 +616,13 @@ is_copy_of_failure(const struct mu_state *state, const struct mu_state_history *
 
 /* The operation whose result this is, or null. */
 static struct seen_flight *
-flight_find(struct mu_notes *history,
-            const struct mu_state_history *result)
+flight_find(const struct pass *pass, const struct mu_state_history *result)
 {
-    for (uint32_t i = 0; i < history->flights_count; i++) {
-        struct seen_flight *one = &history->flights[i];
+    for (uint32_t at = mu_map_find(&pass->first_flights, result->node_id); at > 0;
+         at = pass->next_flights[at - 1]) {
+        struct seen_flight *one = &pass->history->flights[at - 1];
 
-        if (one->node_id == result->node_id &&
-            one->interval_ms == result->op.interval_ms &&
+        if (one->interval_ms == result->op.interval_ms &&
             strcmp(one->op_name, result->op.name) == 0 &&
             strcmp(one->resource, result->op.resource) == 0) {
             return one;
@@ -608,7 +672,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
 {
     const char *node = mu_show_node(pass->state, one->node_id);
     struct mu_notes *history = pass->history;
-    const struct seen_flight *begun = flight_find(history, one);
+    const struct seen_flight *begun = flight_find(pass, one);
     bool is_probe =
         strcmp(one->op.name, "monitor") == 0 && one->op.interval_ms == 0;
     bool is_good = one->status == MU_OP_STATUS_DONE &&
@@ -692,18 +756,24 @@ compare_results(struct pass *pass)
     const struct mu_state *state = pass->state;
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *one;
+    struct mu_map recorded; /* The new call ids. */
 
     if (state->next_call_id == pass->history->next_call_id) {
         return;
     }
+    mu_map_init(&recorded, pass->arena);
     while ((one = mu_state_next_history(state, &cursor))) {
-        if (one->call_id >= pass->history->next_call_id && !is_copy_of_failure(state, one)) {
+        if (one->call_id < pass->history->next_call_id) {
+            continue;
+        }
+        *mu_map_at(&recorded, (uint64_t)one->call_id) = 1;
+        if (!is_copy_of_failure(state, one)) {
             note_result(pass, one);
         }
     }
     for (uint32_t i = 0; i < state->durations_count; i++) {
         if (state->durations[i].call_id >= pass->history->next_call_id &&
-            slots_count(state, state->durations[i].call_id) == 0) {
+            mu_map_find(&recorded, (uint64_t)state->durations[i].call_id) == 0) {
             note_measured(pass, &state->durations[i]);
         }
     }
@@ -771,7 +841,8 @@ compare_plan(struct pass *pass)
         return;
     }
     for (uint32_t i = 0; i < pass->state->actions_count; i++) {
-        if (pass->state->actions[i].task <= MU_TASK_PSEUDO) {
+        if (pass->state->actions[i].task <= MU_TASK_PSEUDO &&
+            !mu_remotes_is_retried(pass->state, pass->state->actions[i].op.resource)) {
             counts[pass->state->actions[i].task]++;
         }
     }
@@ -800,7 +871,7 @@ compare_plan(struct pass *pass)
 static bool
 flights_grow(struct mu_notes *history, uint32_t count)
 {
-    uint32_t capacity = history->flights_capacity + 64;
+    uint32_t capacity = history->flights_capacity * 2 + 64;
     struct seen_flight *grown;
 
     if (count <= history->flights_capacity) {
@@ -831,18 +902,15 @@ compare_flights(struct pass *pass)
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *one = &state->pending_ops[i];
         const char *node = mu_show_node(state, one->node_id);
-        struct seen_flight *seen = NULL;
+        uint32_t at = mu_map_find(&pass->flights, one->op_id);
+        struct seen_flight *seen;
         bool is_silent = one->task == MU_TASK_MONITOR ||
                          one->task == MU_TASK_CANCEL ||
-                         one->task == MU_TASK_DELETE;
+                         one->task == MU_TASK_DELETE ||
+                         mu_remotes_is_retried(state, one->op.resource);
 
-        for (uint32_t j = 0; j < known && !seen; j++) {
-            seen = history->flights[j].op_id == one->op_id
-                       ? &history->flights[j]
-                       : NULL;
-        }
-        if (seen) {
-            seen->is_there = true;
+        if (at > 0) {
+            history->flights[at - 1].is_there = true;
             continue;
         }
         if (!flights_grow(history, history->flights_count + 1)) {
@@ -935,24 +1003,25 @@ flights_forget(struct mu_notes *history)
 
 /* What notes have linked is kept for those that are still there. */
 static void
-remember_nodes(struct mu_notes *history, const struct mu_state *state)
+remember_nodes(const struct pass *pass)
 {
+    struct mu_notes *history = pass->history;
+    const struct mu_state *state = pass->state;
     struct seen_node *kept = history->nodes_next;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < state->nodes_count && count < MU_NODES_COUNT_MAX;
          i++) {
         const struct mu_lease_status lease = mu_fence_lease_status(&state->nodes[i]);
+        const struct seen_node *seen = seen_node_find(pass, state->nodes[i].id);
 
         kept[count] = (struct seen_node){
             .id = state->nodes[i].id, .lease = lease.state, .has_reset = *lease.last_reset};
-        for (uint32_t j = 0; j < history->nodes_count; j++) {
-            if (history->nodes[j].id == kept[count].id) {
-                kept[count].link = history->nodes[j].link;
-                /* The report is missing while the guard restarts. */
-                kept[count].has_reset |= history->nodes[j].has_reset &&
-                                         state->nodes[i].state == MU_NODE_STATE_ACTIVE;
-            }
+        if (seen) {
+            kept[count].link = seen->link;
+            /* The report is missing while the guard restarts. */
+            kept[count].has_reset |=
+                seen->has_reset && state->nodes[i].state == MU_NODE_STATE_ACTIVE;
         }
         kept[count++].state = state->nodes[i].state;
     }
@@ -961,20 +1030,22 @@ remember_nodes(struct mu_notes *history, const struct mu_state *state)
 }
 
 static void
-remember_fences(struct mu_notes *history, const struct mu_state *state)
+remember_fences(const struct pass *pass)
 {
+    struct mu_notes *history = pass->history;
+    const struct mu_state *state = pass->state;
     struct seen_fence *kept = history->fences_next;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < state->fences_count && count < FENCES_SEEN_MAX;
          i++) {
+        const struct seen_fence *seen = seen_fence_find(pass, state->fences[i].op_id);
+
         kept[count] = (struct seen_fence){.op_id = state->fences[i].op_id,
                                           .state = state->fences[i].state,
                                           .attempt = state->fences[i].attempt};
-        for (uint32_t j = 0; j < history->fences_count; j++) {
-            if (history->fences[j].op_id == kept[count].op_id) {
-                kept[count].link = history->fences[j].link;
-            }
+        if (seen) {
+            kept[count].link = seen->link;
         }
         count++;
     }
@@ -983,8 +1054,10 @@ remember_fences(struct mu_notes *history, const struct mu_state *state)
 }
 
 static void
-remember(struct mu_notes *history, const struct mu_sight *sight)
+remember(const struct pass *pass)
 {
+    struct mu_notes *history = pass->history;
+    const struct mu_sight *sight = pass->sight;
     const struct mu_state *state = sight->state;
 
     history->has_seen = true;
@@ -999,8 +1072,8 @@ remember(struct mu_notes *history, const struct mu_sight *sight)
                                 : 0;
     history->next_call_id = state->next_call_id;
     history->looked_wall_ms = sight->wall_ms;
-    remember_nodes(history, state);
-    remember_fences(history, state);
+    remember_nodes(pass);
+    remember_fences(pass);
 }
 
 static void
@@ -1016,6 +1089,7 @@ mu_notes_update(struct mu_notes *history,
                 const struct mu_sight *sight)
 {
     struct pass pass = {.history = history,
+                        .arena = &history->scratch,
                         .sight = sight,
                         .state = sight->state,
                         .notes = json_array()};
@@ -1023,10 +1097,13 @@ mu_notes_update(struct mu_notes *history,
     if (!sight->state) {
         return pass.notes;
     }
+    mu_arena_reset(&history->scratch);
+    pass_index(&pass);
     if (history->has_seen) {
         compare_splits(&pass);
         compare_view(&pass);
         compare_nodes(&pass);
+        compare_pause(&pass);
         compare_fences(&pass);
         compare_config(&pass);
         compare_results(&pass);
@@ -1049,7 +1126,7 @@ mu_notes_update(struct mu_notes *history,
         compare_flights(&pass);
     }
     flights_forget(history);
-    remember(history, sight);
+    remember(&pass);
     (void)json_array_extend(history->notes, pass.notes);
     shorten(history);
     return pass.notes;

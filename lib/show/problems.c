@@ -20,14 +20,10 @@
 #include "replica/job_trouble.h"
 #include "replica/safety.h"
 #include "show/hazard.h"
+#include "show/history_index.h"
+#include "show/remote.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
-
-enum severity {
-    ERROR,   /* Not as wanted, and nobody mends it. */
-    WARNING, /* Not as wanted. */
-    NOTICE,  /* As wanted; worth knowing. */
-};
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4, CHANGE_SLOW_MS = 5000 };
 enum { SPLIT_SHOWN_MS = 24 * 3600 * 1000, RESET_SHOWN_MS = SPLIT_SHOWN_MS };
@@ -36,19 +32,13 @@ struct report {
     const struct mu_sight *sight;
     const struct mu_tree *tree;
     struct mu_arena *arena;
+    struct mu_history_index histories;
+    const char *wait;       /* What placed instances wait for, or null; see remedy_of(). */
+    bool lacks_fencing;     /* Fencing is enabled, and nothing can fence. */
+    bool is_paused;         /* Fencing of remote nodes. */
     json_t *problems;
     bool is_degraded;
     bool has_error;
-};
-
-struct problem {
-    enum severity severity;
-    const char *what;
-    const char *node;
-    const char *text;
-    const char *next;
-    const char *clear;
-    int64_t since_ms;
 };
 
 static const char *
@@ -58,12 +48,12 @@ clean(const struct report *report, const char *text)
 }
 
 static void
-add(struct report *report, const struct problem *problem)
+add(struct report *report, const struct mu_problem *problem)
 {
     static const char *const words[] = {"error", "warning", "notice"};
 
-    report->is_degraded = report->is_degraded || problem->severity != NOTICE;
-    report->has_error = report->has_error || problem->severity == ERROR;
+    report->is_degraded = report->is_degraded || problem->severity != MU_PROBLEM_NOTICE;
+    report->has_error = report->has_error || problem->severity == MU_PROBLEM_ERROR;
     (void)json_array_append_new(
         report->problems,
         json_pack(
@@ -105,7 +95,7 @@ add_waiting(struct report *report)
                                           "directory";
 
     add(report,
-        &(struct problem){
+        &(struct mu_problem){
             .what = "cluster",
             .text =
                 mu_text_make(report->arena,
@@ -135,7 +125,7 @@ static void
 add_unsupported(struct report *report)
 {
     add(report,
-        &(struct problem){
+        &(struct mu_problem){
             .what = "cluster",
             .text = mu_text_make(report->arena,
                                  "this node cannot join: musterd on %s is "
@@ -161,8 +151,8 @@ add_splits(struct report *report)
 
         if (sight->wall_ms - split->wall_ms < SPLIT_SHOWN_MS) {
             add(report,
-                &(struct problem){
-                    .severity = NOTICE,
+                &(struct mu_problem){
+                    .severity = MU_PROBLEM_NOTICE,
                     .what = "split brain",
                     .node = mu_show_node(sight->state, split->node_id),
                     .text = "the node was assumed to be off, but kept running with "
@@ -189,8 +179,8 @@ add_changes(struct report *report)
     if (proposal->is_present && !proposal->is_jobs &&
         state->wall_ms - proposal->author.wall_ms >= CHANGE_SLOW_MS) {
         add(report,
-            &(struct problem){
-                .severity = WARNING,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_WARNING,
                 .what = "configuration",
                 .text =
                     mu_text_make(report->arena,
@@ -212,8 +202,8 @@ add_changes(struct report *report)
                                         kept->admin_epoch, kept->config_epoch);
 
         add(report,
-            &(struct problem){
-                .severity = NOTICE,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_NOTICE,
                 .what = "configuration",
                 .text = mu_text_make(report->arena,
                                      "%s rejoined with conflicting "
@@ -229,13 +219,28 @@ add_changes(struct report *report)
     }
 }
 
+/* Without quorum nothing is fenced anyway, and the remedy is another. */
+static void
+add_pause(struct report *report)
+{
+    if (report->sight->state && report->sight->is_quorate) {
+        const struct mu_problem problem =
+            mu_show_remote_check_pause(report->sight->state, report->arena);
+
+        report->is_paused = problem.text != NULL;
+        if (problem.text) {
+            add(report, &problem);
+        }
+    }
+}
+
 static void
 add_cluster(struct report *report)
 {
     const struct mu_sight *sight = report->sight;
 
     if (sight->trouble) {
-        add(report, &(struct problem){.what = "daemon",
+        add(report, &(struct mu_problem){.what = "daemon",
                                       .text = sight->trouble,
                                       .next = "musterd resumes automatically "
                                               "when the cause is fixed"});
@@ -243,7 +248,7 @@ add_cluster(struct report *report)
     }
     if (sight->phase != MU_CORE_ACTIVE) {
         add(report,
-            &(struct problem){
+            &(struct mu_problem){
                 .what = "daemon",
                 .text = sight->phase == MU_CORE_SYNCING
                             ? "this node is synchronizing the cluster state"
@@ -262,7 +267,7 @@ add_cluster(struct report *report)
         uint32_t all = sight->state ? mu_state_count_voters(sight->state) : 0;
 
         add(report,
-            &(struct problem){
+            &(struct mu_problem){
                 .what = "quorum",
                 .text =
                     mu_text_make(report->arena,
@@ -275,7 +280,7 @@ add_cluster(struct report *report)
     }
     if (sight->is_deaf) {
         add(report,
-            &(struct problem){
+            &(struct mu_problem){
                 .what = "corosync",
                 .text = "Corosync is not delivering messages on this node; the "
                         "other nodes might have formed a cluster without this "
@@ -325,8 +330,8 @@ add_unclean(struct report *report, const struct mu_state_node *node)
     }
     cause = fence ? fence->cause : "";
     add(report,
-        &(struct problem){
-            .severity = ERROR,
+        &(struct mu_problem){
+            .severity = MU_PROBLEM_ERROR,
             .what = node->name,
             .text = mu_state_find_member(state, node->id)
                         ? mu_text_make(report->arena,
@@ -407,8 +412,8 @@ add_pending_request(struct report *report, const struct mu_state_node *node)
         return;
     }
     add(report,
-        &(struct problem){
-            .severity = NOTICE,
+        &(struct mu_problem){
+            .severity = MU_PROBLEM_NOTICE,
             .what = node->name,
             .text = "fencing was requested, but no fence device is configured",
             .next = "the node is fenced as soon as you add a fence device or set "
@@ -424,8 +429,8 @@ add_reset(struct report *report, const struct mu_state_node *node)
     const char *cause = attribute_of(node, MU_LEASE_ATTRIBUTE_RESET);
 
     if (cause && *cause && report->sight->wall_ms - node->since_ms < RESET_SHOWN_MS) {
-        add(report, &(struct problem){
-                        .severity = NOTICE,
+        add(report, &(struct mu_problem){
+                        .severity = MU_PROBLEM_NOTICE,
                         .what = node->name,
                         .text = mu_text_make(report->arena, "the node reset itself: %s", cause),
                         .next = "no action is needed if the cause is gone; this notice is shown "
@@ -440,10 +445,13 @@ add_nodes(struct report *report)
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        struct problem problem = {.severity = WARNING,
+        struct mu_problem problem = {.severity = MU_PROBLEM_WARNING,
                                   .what = node->name,
                                   .since_ms = node->since_ms};
 
+        if (!mu_state_is_voter(node)) {
+            continue;
+        }
         switch (node->state) {
         case MU_NODE_STATE_UNCLEAN:
             add_unclean(report, node);
@@ -488,6 +496,34 @@ add_nodes(struct report *report)
             problem.next = "upgrade Muster on that node; see ROLLING UPGRADE in muster-setup(7)";
         }
         add(report, &problem);
+    }
+}
+
+static void
+add_remote_nodes(struct report *report)
+{
+    const struct mu_state *state = report->sight->state;
+    const char **fencing = mu_show_remote_list_fencing(state, report->arena);
+
+    /* The state is sorted by id; users expect the order of the names. */
+    for (uint32_t i = 0; i < report->sight->snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *named = &report->sight->snapshot->status->nodes[i];
+        const struct mu_state_node *node =
+            named->is_remote ? mu_state_find_node_by_name(state, named->name) : NULL;
+        struct mu_problem problem;
+
+        if (!node) {
+            continue;
+        }
+        problem = mu_show_remote_check(report->sight, node, report->is_paused,
+                                       fencing[node - state->nodes], report->arena);
+        if (problem.text) {
+            add(report, &problem);
+        }
+        if (node->executor_id != 0) {
+            add_pending_request(report, node);
+            add_reset(report, node);
+        }
     }
 }
 
@@ -540,8 +576,8 @@ add_fencing(struct report *report)
             continue;
         }
         add(report,
-            &(struct problem){
-                .severity = ERROR,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_ERROR,
                 .what = "fencing",
                 .node = target,
                 .text = mu_text_make(
@@ -567,11 +603,13 @@ add_hazards(struct report *report)
     struct mu_hazard_list list = mu_hazard_list(report->sight, report->arena);
 
     for (uint32_t i = 0; i < list.count; i++) {
-        add(report, &(struct problem){.severity = list.items[i].is_intended ? NOTICE : WARNING,
-                                      .what = list.items[i].what,
-                                      .node = list.items[i].node,
-                                      .text = list.items[i].text,
-                                      .next = list.items[i].remedy});
+        add(report, &(struct mu_problem){
+                        .severity =
+                            list.items[i].is_intended ? MU_PROBLEM_NOTICE : MU_PROBLEM_WARNING,
+                        .what = list.items[i].what,
+                        .node = list.items[i].node,
+                        .text = list.items[i].text,
+                        .next = list.items[i].remedy});
     }
 }
 
@@ -588,8 +626,8 @@ add_jobs(struct report *report)
             continue;
         }
         add(report,
-            &(struct problem){
-                .severity = NOTICE,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_NOTICE,
                 .what = "jobs",
                 .text = mu_text_make(report->arena,
                                      "job %" PRIu64 " (%s) was lost when "
@@ -615,8 +653,8 @@ add_schedule(struct report *report, const struct mu_schedule_health *one)
 
     if (one->overdue) {
         add(report,
-            &(struct problem){
-                .severity = WARNING,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_WARNING,
                 .what = one->resource,
                 .node = one->node,
                 .text = mu_text_make(arena, "schedule is overdue: %s", one->overdue),
@@ -629,8 +667,8 @@ add_schedule(struct report *report, const struct mu_schedule_health *one)
     if (one->is_enabled && (series->last_outcome == MU_JOB_OUTCOME_FAILED ||
                             series->last_outcome == MU_JOB_OUTCOME_LOST)) {
         add(report,
-            &(struct problem){
-                .severity = NOTICE,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_NOTICE,
                 .what = one->resource,
                 .node = one->node,
                 .text = mu_text_make(arena, "the last run %s",
@@ -694,15 +732,38 @@ failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
     return mu_text_make(arena, "failed with exit code %" PRId32, failure->rc);
 }
 
+struct span { /* Of tree->instances. */
+    uint32_t begin;
+    uint32_t end;
+};
+
+/* Returns where the instances with the history id 'resource' are, among a few others. */
+static struct span
+span_of(const struct report *report, const char *resource)
+{
+    const struct mu_tree *tree = report->tree;
+    uint32_t index = mu_state_find_primitive(report->sight->snapshot->config, resource);
+    struct span span = {0, tree->instances_count};
+
+    if (index != MU_CONFIG_NONE) {
+        span.begin = span.end = tree->first[index];
+        while (span.end < tree->instances_count && tree->instances[span.end]->index == index) {
+            span.end++;
+        }
+    }
+    return span;
+}
+
 /* The instance of 'resource' on 'node', or else any. */
 static const struct mu_tree_item *
 find_instance(const struct report *report, const char *resource,
               const char *node)
 {
     const struct mu_status *status = report->sight->snapshot->status;
+    const struct span span = span_of(report, resource);
     const struct mu_tree_item *found = NULL;
 
-    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
+    for (uint32_t i = span.begin; i < span.end; i++) {
         const struct mu_tree_item *one = report->tree->instances[i];
 
         if (strcmp(one->resource, resource) != 0) {
@@ -725,6 +786,7 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
     const char *resource = failure->op.resource;
     const struct mu_plan *plan = report->sight->plan;
     const struct mu_status *status = report->sight->snapshot->status;
+    const struct span span = span_of(report, resource);
     struct mu_text_buffer text;
     unsigned count = 0;
 
@@ -747,7 +809,7 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
     if (count > 0) {
         return text.data;
     }
-    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
+    for (uint32_t i = span.begin; i < span.end; i++) {
         const struct mu_tree_item *one = report->tree->instances[i];
 
         if (strcmp(one->resource, resource) == 0 && one->after &&
@@ -769,9 +831,10 @@ static bool
 lacks_copy(const struct report *report, const char *resource, const char *node)
 {
     const struct mu_status *status = report->sight->snapshot->status;
+    const struct span span = span_of(report, resource);
     bool has_stopped = false;
 
-    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
+    for (uint32_t i = span.begin; i < span.end; i++) {
         const struct mu_tree_item *one = report->tree->instances[i];
 
         if (strcmp(one->resource, resource) != 0) {
@@ -813,10 +876,13 @@ add_failure(struct report *report, const struct mu_state_history *failure)
         return;
     }
     instance = find_instance(report, failure->op.resource, node->name);
+    if (instance && instance->is_connection && !instance->is_blocked) {
+        return; /* See show/remote.h. */
+    }
     if (node->state == MU_NODE_STATE_UNCLEAN && instance && instance->is_unknown) {
         /* A cleanup does not help: only fencing ends this state. */
-        add(report, &(struct problem){
-                        .severity = ERROR,
+        add(report, &(struct mu_problem){
+                        .severity = MU_PROBLEM_ERROR,
                         .what = failure->op.resource,
                         .node = node->name,
                         .text = failure_text(node, failure, arena),
@@ -831,11 +897,11 @@ add_failure(struct report *report, const struct mu_state_history *failure)
               !instance->is_unknown && instance->nodes_count > 0 &&
               !lacks_copy(report, failure->op.resource, node->name);
     add(report,
-        &(struct problem){
+        &(struct mu_problem){
             .severity = is_well || (instance && instance->is_disabled &&
                                     !instance->is_blocked)
-                            ? NOTICE
-                            : ERROR,
+                            ? MU_PROBLEM_NOTICE
+                            : MU_PROBLEM_ERROR,
             .what = failure->op.resource,
             .node = node->name,
             .text = failure_text(node, failure, arena),
@@ -869,28 +935,21 @@ add_failures(struct report *report)
     }
 }
 
-/* Tells whether an instance is as wanted, or not by anybody's mistake. */
+/* Tells whether an instance is as wanted, or not by anybody's mistake. The problem
+ * of a remote node stands for its connection. */
 static bool
-is_excused(const struct report *report, const struct mu_tree_item *instance)
+is_excused(const struct mu_tree_item *instance)
 {
-    struct mu_tree_item *const *all = report->tree->instances;
-    enum mu_role best = MU_ROLE_UNKNOWN;
-
-    if (!instance->reason || instance->is_disabled ||
+    if (!instance->reason || instance->is_disabled || instance->is_connection ||
         instance->index == MU_PLAN_NONE || instance->next) {
         return true;
     }
-    if (instance->number == MU_CONFIG_NONE) {
+    if (instance->number == MU_CONFIG_NONE && instance->part == MU_TREE_PART_NONE) {
         return false;
     }
     /* Copies of a clone that have no node left (it is down, in standby) are
      * no problem of their own as long as another copy does the work. */
-    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
-        if (all[i]->index == instance->index && all[i]->role > best) {
-            best = all[i]->role;
-        }
-    }
-    return best > MU_ROLE_STOPPED &&
+    return instance->best_role > MU_ROLE_STOPPED &&
            !(instance->after && instance->after->role == MU_ROLE_PROMOTED);
 }
 
@@ -909,15 +968,12 @@ fencing_wait(const struct report *report, const struct mu_action *fencing)
         fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
 }
 
-/* What a person can do about an instance that is not as wanted. */
-static const char *
-remedy_of(const struct report *report, const struct mu_tree_item *instance)
+/* Finds what is the same for the remedies of all instances. */
+static void
+remedies_prepare(struct report *report)
 {
     const struct mu_config *config = report->sight->state->config;
     const struct mu_plan *plan = report->sight->plan;
-    bool is_placed = instance->is_unknown ||
-                     (instance->after && instance->after->role > MU_ROLE_STOPPED &&
-                      !instance->is_blocked);
     bool has_device = !config->options.fencing_enabled ||
                       mu_lease_read_policy(report->arena, config, report->sight->wall_ms).is_on;
 
@@ -925,18 +981,35 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
         has_device = config->resources[i].agent_class == MU_AGENT_FENCE &&
                      config->resources[i].kind == MU_RESOURCE_PRIMITIVE;
     }
-    if (!has_device) {
+    report->lacks_fencing = !has_device;
+    for (uint32_t i = 0; !report->wait && i < plan->actions_count; i++) {
+        if (plan->actions[i].kind == MU_ACTION_FENCE) {
+            report->wait = fencing_wait(report, &plan->actions[i]);
+        }
+    }
+}
+
+/* What a person can do about an instance that is not as wanted. */
+static const char *
+remedy_of(const struct report *report, const struct mu_tree_item *instance)
+{
+    const struct mu_status_node *nodes = report->sight->snapshot->status->nodes;
+    bool is_placed = instance->is_unknown ||
+                     (instance->after && instance->after->role > MU_ROLE_STOPPED &&
+                      !instance->is_blocked);
+
+    if (report->lacks_fencing) {
         return "configure a fence device (list the agents with: muster ra list "
                "stonith); or, to fence by watchdog, run: muster configure property "
                "self-fencing=true; or, only if a split brain cannot corrupt data, run: "
                "muster configure property fencing-enabled=false";
     }
-    for (uint32_t i = 0; is_placed && i < plan->actions_count; i++) {
-        const struct mu_action *one = &plan->actions[i];
-
-        if (one->kind == MU_ACTION_FENCE) {
-            return fencing_wait(report, one);
-        }
+    if (instance->is_unknown && nodes[instance->nodes[0]].is_remote) {
+        return mu_text_make(report->arena, "waiting for the fencing of %s",
+                            nodes[instance->nodes[0]].name);
+    }
+    if (is_placed && report->wait) {
+        return report->wait;
     }
     return mu_text_make(
         report->arena, "no automatic recovery; for details, run: muster why %s",
@@ -948,27 +1021,17 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
 static void
 add_unplaced(struct report *report)
 {
-    const struct mu_state *state = report->sight->state;
-
+    remedies_prepare(report);
     for (uint32_t i = 0; i < report->tree->instances_count; i++) {
         const struct mu_tree_item *one = report->tree->instances[i];
-        bool is_named = false;
 
-        if (!one->is_blocked && is_excused(report, one)) {
-            continue;
-        }
-        for (uint32_t j = 0; j < state->nodes_count && !is_named; j++) {
-            is_named = mu_state_find_history(
-                state, &(struct mu_state_history){.node_id = state->nodes[j].id,
-                                                  .op.resource = one->resource,
-                                                  .slot = MU_SLOT_FAILURE});
-        }
-        if (is_named) {
+        if ((!one->is_blocked && is_excused(one)) ||
+            mu_history_index_find(&report->histories, one->resource).has_failed) {
             continue;
         }
         add(report,
-            &(struct problem){
-                .severity = ERROR,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_ERROR,
                 .what = one->name,
                 .text = mu_text_make(
                     report->arena, "%s %s",
@@ -989,8 +1052,17 @@ add_unplaced(struct report *report)
 }
 
 static bool
+has_copies(const struct mu_tree_item *item)
+{
+    return item->kind == MU_RESOURCE_CLONE || item->kind == MU_RESOURCE_BUNDLE;
+}
+
+static bool
 is_within(const struct mu_tree_item *item, const struct mu_tree_item *clone)
 {
+    if (clone->kind == MU_RESOURCE_BUNDLE && item->part != MU_TREE_PART_PRIMITIVE) {
+        return false;
+    }
     while (item && item != clone) {
         item = item->parent;
     }
@@ -1009,7 +1081,7 @@ is_vacant(const struct report *report, const struct mu_tree_item *clone)
     bool has_copy = false;
 
     /* What is no longer configured has no options. */
-    if (clone->index == MU_CONFIG_NONE || clone->kind != MU_RESOURCE_CLONE ||
+    if (clone->index == MU_CONFIG_NONE || !has_copies(clone) ||
         !clone->is_promotable || !clone->is_managed || clone->target == MU_ROLE_STOPPED ||
         clone->target == MU_ROLE_UNPROMOTED) {
         return false;
@@ -1079,8 +1151,8 @@ add_vacant(struct report *report)
             const char *reasons = vacancy_reasons(report, one);
 
             add(report,
-                &(struct problem){
-                    .severity = ERROR,
+                &(struct mu_problem){
+                    .severity = MU_PROBLEM_ERROR,
                     .what = one->id,
                     .text = mu_text_make(report->arena,
                                          "no instance is promoted%s%s",
@@ -1110,8 +1182,8 @@ add_held(struct report *report)
             continue;
         }
         add(report,
-            &(struct problem){
-                .severity = ERROR,
+            &(struct mu_problem){
+                .severity = MU_PROBLEM_ERROR,
                 .what = action->op.resource,
                 .node = mu_show_node(state, action->node_id),
                 .text = mu_text_make(report->arena,
@@ -1135,8 +1207,8 @@ add_warnings(struct report *report)
     const struct mu_config *config = report->sight->state->config;
 
     for (uint32_t i = 0; i < config->faults_count; i++) {
-        add(report, &(struct problem){
-                        .severity = WARNING,
+        add(report, &(struct mu_problem){
+                        .severity = MU_PROBLEM_WARNING,
                         .what = "configuration",
                         .text = mu_text_make(report->arena,
                                              "%s is invalid in this version of "
@@ -1147,7 +1219,7 @@ add_warnings(struct report *report)
                                 "configure edit"});
     }
     for (uint32_t i = 0; i < plan->warnings_count; i++) {
-        add(report, &(struct problem){.severity = NOTICE,
+        add(report, &(struct mu_problem){.severity = MU_PROBLEM_NOTICE,
                                       .what = "configuration",
                                       .text = plan->warnings[i]});
     }
@@ -1163,7 +1235,7 @@ add_outlook(struct report *report)
     if (!report->has_error && outlook && outlook->is_current && outlook->nodes > 1 &&
         outlook->lost_nodes > 0) {
         add(report,
-            &(struct problem){.severity = NOTICE,
+            &(struct mu_problem){.severity = MU_PROBLEM_NOTICE,
                               .what = "resilience",
                               .text = outlook->text,
                               .next = "for details, run: muster audit"});
@@ -1177,7 +1249,7 @@ add_balance(struct report *report)
     const json_t *notice = report->sight->readings.balance;
 
     if (notice) {
-        add(report, &(struct problem){.severity = NOTICE,
+        add(report, &(struct mu_problem){.severity = MU_PROBLEM_NOTICE,
                                       .what = "load",
                                       .text = json_string_value(json_object_get(notice, "text")),
                                       .next = json_string_value(json_object_get(notice, "next"))});
@@ -1192,6 +1264,7 @@ mu_show_problems(const struct mu_sight *sight,
     struct report report = {.sight = sight,
                             .tree = tree,
                             .arena = arena,
+                            .histories = {.state = sight->state, .arena = arena},
                             .problems = json_array()};
 
     if ((sight->unsupported || sight->awaited) && !sight->trouble) {
@@ -1200,11 +1273,15 @@ mu_show_problems(const struct mu_sight *sight,
         *ret_is_degraded = true;
         return report.problems;
     }
+    add_pause(&report);
     add_cluster(&report);
     if (sight->state) {
         add_splits(&report);
         add_changes(&report);
         add_nodes(&report);
+        if (sight->snapshot) {
+            add_remote_nodes(&report);
+        }
         add_fencing(&report);
         add_hazards(&report);
         add_jobs(&report);
@@ -1265,7 +1342,7 @@ is_left_unpromoted(const struct report *report, const struct mu_tree_item *clone
 {
     bool is_managed = clone->is_managed;
 
-    if (clone->kind != MU_RESOURCE_CLONE || !clone->is_promotable ||
+    if (!has_copies(clone) || !clone->is_promotable ||
         clone->target == MU_ROLE_STOPPED || clone->target == MU_ROLE_UNPROMOTED) {
         return false;
     }
@@ -1292,7 +1369,7 @@ stand_unresolved(const struct report *report, struct mu_alert_stand *stand)
         const struct mu_tree_item *one = tree->instances[i];
 
         if (one->index != MU_PLAN_NONE && (one->is_blocked || !one->is_managed) &&
-            (one->is_failed || (one->nodes_count == 0 && !is_excused(report, one)))) {
+            (one->is_failed || (one->nodes_count == 0 && !is_excused(one)))) {
             *mu_vec_add(report->arena, &ids) =
                 report->sight->state->config->resources[one->index].id;
         }
@@ -1382,14 +1459,15 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     if (!sight->plan) {
         return stand;
     }
+    stand.pause = mu_show_remote_check_pause(sight->state, arena).text;
     mu_tree_make(&tree, arena, sight->snapshot, sight->plan);
     for (uint32_t i = 0; i < tree.instances_count; i++) {
         const struct mu_tree_item *one = tree.instances[i];
         bool is_stuck = one->is_blocked && one->is_failed;
 
-        if (one->index == MU_PLAN_NONE || one->is_disabled ||
+        if (one->index == MU_PLAN_NONE || one->is_disabled || one->is_connection ||
             (!is_stuck && (one->nodes_count > 0 || !one->is_managed ||
-                           is_excused(&report, one)))) {
+                           is_excused(one)))) {
             continue;
         }
         if (sight->state->config->resources[one->index].agent_class == MU_AGENT_FENCE) {

@@ -39,6 +39,31 @@ arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences
                      clean(cause, arena));
 }
 
+/* Guests are left out, because they are fenced by the stop of their container. */
+static json_t *
+remotes_add(const struct mu_snapshot *snapshot, json_t *summary)
+{
+    int online = 0;
+    int armed = 0;
+
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+        const struct mu_config_node *entry = node->remote_state == MU_REMOTE_STATE_ONLINE
+                                                 ? mu_config_find_node(snapshot->config, node->name)
+                                                 : NULL;
+
+        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE) {
+            online++;
+            armed += node->is_armed;
+        }
+    }
+    if (online > 0) {
+        (void)json_object_set_new(summary, "remote_online", json_integer(online));
+        (void)json_object_set_new(summary, "remote_armed", json_integer(armed));
+    }
+    return summary;
+}
+
 json_t *
 mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
 {
@@ -59,7 +84,8 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
         const struct mu_leases_node *node = &leases->nodes[i];
 
         has_sbd |= node->is_left_to_sbd;
-        if (node->is_member && node->is_covered && !node->is_left_to_sbd) {
+        if (node->is_member && node->is_covered && !node->is_left_to_sbd &&
+            !leases->snapshot->status->nodes[i].is_remote) {
             online++;
             armed += node->is_bound;
             fenceable += !mu_leases_explain(leases, i, arena);
@@ -81,10 +107,12 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
         }
     }
     times = mu_leases_get_times(leases, MU_CONFIG_NONE);
-    return json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online, "armed", armed,
-                     "unknown", unknown, "fenceable", fenceable, "failover_ms",
-                     ms_build(fenceable > 0 ? times.failover_ms : 0), "outage_ms",
-                     ms_build(times.outage_ms), "witness", witness, "disks", disks);
+    return remotes_add(leases->snapshot,
+                       json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online,
+                                 "armed", armed, "unknown", unknown, "fenceable", fenceable,
+                                 "failover_ms", ms_build(fenceable > 0 ? times.failover_ms : 0),
+                                 "outage_ms", ms_build(times.outage_ms), "witness", witness,
+                                 "disks", disks));
 }
 
 json_t *
@@ -170,7 +198,8 @@ mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target
     for (uint32_t i = 0; leases && i < leases->snapshot->status->nodes_count; i++) {
         int64_t wait_ms;
 
-        if (!mu_text_equal_or_null(leases->snapshot->status->nodes[i].name, target) ||
+        if (leases->snapshot->status->nodes[i].is_remote ||
+            !mu_text_equal_or_null(leases->snapshot->status->nodes[i].name, target) ||
             !leases->nodes[i].is_covered || leases->nodes[i].status.state == MU_LEASE_UNARMED) {
             continue;
         }

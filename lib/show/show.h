@@ -50,6 +50,7 @@ struct mu_show_jobs_call {
     bool is_own_only;     /* Nothing of the jobs of others. */
     bool is_all;          /* Of those that have ended, too. */
     const struct mu_loads *loads; /* For reasons for waiting and usage; may be null. */
+    const struct mu_core *core;   /* Knows results that are not stored yet; may be null. */
 };
 
 /* Jobs, queues and schedules. The caller checks that the user may see a single job. */

@@ -10,9 +10,12 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "replica/remotes.h"
 #include "show/hazard.h"
 #include "show/health.h"
+#include "show/history_index.h"
 #include "show/job_status.h"
+#include "show/remote.h"
 #include "show/self_fencing.h"
 #include "whatif/verdict.h"
 
@@ -20,6 +23,9 @@ struct build {
     const struct mu_sight *sight;
     struct mu_tree tree; /* Empty without a configuration. */
     struct mu_arena *arena;
+    struct mu_history_index *histories;
+    uint32_t *listed_for; /* By node: the last call of places_build() that has listed it. */
+    bool is_paused;       /* The fencing of remote nodes. */
     json_t *down; /* See show/health.h. */
     const struct mu_leases *leases; /* Null: self-fencing is off. */
 };
@@ -31,23 +37,19 @@ since_of(const struct build *build, const struct mu_tree_item *item)
 {
     const struct mu_state *state = build->sight->state;
     const struct mu_state_node *place = NULL;
-    int64_t newest_ms = 0;
+    const struct mu_state_history *last;
 
     for (uint32_t i = 0; i < item->nodes_count && !place; i++) {
         place = mu_state_find_node_by_name(
             state, build->sight->snapshot->status->nodes[item->nodes[i]].name);
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_history wanted = {.node_id = state->nodes[i].id,
-                                                .op.resource = item->resource,
-                                                .slot = MU_SLOT_LAST};
-        const struct mu_state_history *one =
-            !place || place->id == wanted.node_id ? mu_state_find_history(state, &wanted)
-                                                  : NULL;
-
-        newest_ms = one && one->changed_ms > newest_ms ? one->changed_ms : newest_ms;
+    if (!place) {
+        return mu_history_index_find(build->histories, item->resource).changed_ms;
     }
-    return newest_ms;
+    last = mu_state_find_history(state, &(struct mu_state_history){.node_id = place->id,
+                                                                   .op.resource = item->resource,
+                                                                   .slot = MU_SLOT_LAST});
+    return last ? last->changed_ms : 0;
 }
 
 /* Before a cold start only the stored configuration is known. */
@@ -129,11 +131,13 @@ cluster_build(const struct mu_sight *sight, const struct mu_leases *leases, stru
     fields_add(cluster, verdict_build(sight, arena));
     fields_add(cluster, mu_hazard_build(sight, arena));
     (void)json_object_set_new(cluster, "self_fencing", mu_self_fencing_build(leases, arena));
+    (void)json_object_set_new(cluster, "remote_fencing_paused",
+                              json_boolean(state && mu_show_remote_check_pause(state, arena).text));
     return cluster;
 }
 
 static const char *
-node_reason(const struct mu_state_node *node,
+node_reason(const struct mu_sight *sight, const struct mu_state_node *node,
             const struct mu_plan_node *planned)
 {
     if (planned && planned->is_standby_on_fail) {
@@ -141,6 +145,9 @@ node_reason(const struct mu_state_node *node,
     }
     if (!node) {
         return "configured, but not in the Corosync node list";
+    }
+    if (!mu_state_is_voter(node)) {
+        return mu_show_remote_reason(sight, node);
     }
     switch (node->state) {
     case MU_NODE_STATE_UNKNOWN:
@@ -198,21 +205,42 @@ waiting_json(const struct mu_state *state, uint32_t node_id, struct mu_arena *ar
     return waiting;
 }
 
+/* Members by id, then remote nodes by name. */
+static int
+node_cmp(const void *a, const void *b)
+{
+    const struct mu_state_node *x = a;
+    const struct mu_state_node *y = b;
+
+    if (mu_state_is_voter(x) != mu_state_is_voter(y)) {
+        return mu_state_is_voter(x) ? -1 : 1;
+    }
+    return mu_state_is_voter(x) ? (x->id > y->id) - (x->id < y->id)
+                                : mu_text_natural_cmp(x->name, y->name);
+}
+
 json_t *
 mu_show_nodes(const struct mu_sight *sight, struct mu_arena *scratch)
 {
     const struct mu_state *state = sight->state;
+    uint32_t count = state ? state->nodes_count : 0;
+    struct mu_state_node *sorted = mu_arena_new(scratch, struct mu_state_node, count + 1);
     json_t *nodes = json_array();
 
-    for (uint32_t i = 0; state && i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
+    for (uint32_t i = 0; i < count; i++) {
+        sorted[i] = state->nodes[i];
+    }
+    qsort(sorted, count, sizeof(*sorted), node_cmp);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_state_node *node = &sorted[i];
         bool is_member = node->state == MU_NODE_STATE_ACTIVE ||
                          node->state == MU_NODE_STATE_LEAVING ||
                          node->state == MU_NODE_STATE_PENDING;
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s, s:I, s:b, s:s, s:o, s:o*}", "name", node->name, "id",
-                             (json_int_t)node->id, "member", is_member ? 1 : 0, "state",
+            nodes, json_pack("{s:s, s:I, s:s, s:b, s:s, s:o, s:o*}", "name", node->name, "id",
+                             (json_int_t)node->id, "kind", mu_show_remote_kind(node), "member",
+                             is_member ? 1 : 0, "state",
                              mu_state_node_word(node->state), "attributes",
                              attributes_json(node, scratch), "waiting",
                              waiting_json(state, node->id, scratch)));
@@ -236,7 +264,7 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
                               node->state == MU_NODE_STATE_LEAVING);
     bool is_online = planned ? planned->is_online : is_member;
     bool is_starting =
-        is_waiting(sight) && node &&
+        is_waiting(sight) && node && mu_state_is_voter(node) &&
         !strstr(mu_text_make(build->arena, ", %s,", sight->awaited),
                 mu_text_make(build->arena, ", %s,", node->name));
     bool is_unclean = planned ? planned->is_unclean && !is_starting
@@ -246,8 +274,19 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
     bool is_standby =
         planned && (planned->is_standby || planned->is_standby_on_fail);
     bool is_maintained = planned && planned->is_in_maintenance;
+    bool is_remote = node ? !mu_state_is_voter(node) : sight->snapshot->status->nodes[at].is_remote;
+    json_t *entry;
 
-    return json_pack(
+    /* The scheduler keeps what is on an unreachable node, as if the node were online. */
+    if (is_remote && node && !is_waiting(sight)) {
+        is_unclean |= node->state == MU_NODE_STATE_UNCLEAN;
+        is_pending =
+            node->state == MU_NODE_STATE_LOST_GRACE || node->state == MU_NODE_STATE_UNKNOWN;
+        is_online = is_member;
+    } else if (is_remote) {
+        is_unclean = is_pending = is_online = false;
+    }
+    entry = json_pack(
         "{s:s, s:I, s:s, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:I, s:o, s:s?, s:o}",
         "name", planned ? sight->snapshot->status->nodes[at].name : node->name,
         "id", (json_int_t)(node ? node->id : 0), "state",
@@ -265,8 +304,16 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
         (json_int_t)(planned ? build->tree.running_counts[at] : 0), "since",
         mu_show_time(node ? node->since_ms : 0), "reason",
         is_starting ? "waiting for the other nodes"
-                    : node_reason(node, planned),
-        "lease", mu_self_fencing_build_node(build->leases, at, build->arena));
+        : is_remote && !node ? "it has no connection resource, or a member is too old"
+                             : node_reason(sight, node, planned),
+        "lease", mu_self_fencing_build_node(is_remote ? NULL : build->leases, at, build->arena));
+    (void)json_object_set_new(
+        entry, "kind",
+        json_string(node ? mu_show_remote_kind(node) : is_remote ? "remote" : "member"));
+    if (is_remote && node) {
+        mu_show_remote_add_fields(sight, node, build->is_paused, entry, build->arena);
+    }
+    return entry;
 }
 
 static json_t *
@@ -308,13 +355,13 @@ state_word(enum mu_role role, bool is_failed, bool is_unknown)
 
 /* The state of a group or clone is the best that is known of its instances. */
 static const char *
-container_state(const struct mu_tree_item *const *row)
+container_state(const struct mu_tree_item *const *row, uint32_t count)
 {
     enum mu_role role = MU_ROLE_STOPPED;
     bool is_failed = false;
     bool is_unknown = false;
 
-    for (uint32_t i = 1; i <= (*row)->rows_count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         if (row[i]->is_unknown) {
             is_unknown = true;
         } else if (row[i]->resource) {
@@ -325,12 +372,23 @@ container_state(const struct mu_tree_item *const *row)
     return state_word(role, is_failed, is_unknown && role == MU_ROLE_STOPPED);
 }
 
+/* The parent of a part is its replica. */
+static const char *
+parent_name(const struct build *build, const struct mu_tree_item *item)
+{
+    if (item->part != MU_TREE_PART_NONE && item->parent) {
+        return mu_text_make(build->arena, "%s:%u", item->parent->name, (unsigned)item->replica);
+    }
+    return item->parent ? item->parent->name : NULL;
+}
+
 static json_t *
 instance_json(const struct build *build, const struct mu_tree_item *item)
 {
     const struct mu_status *status = build->sight->snapshot->status;
     json_t *nodes = json_array();
     const char *target = "Started";
+    json_t *entry;
 
     for (uint32_t i = 0; i < item->nodes_count; i++) {
         (void)json_array_append_new(nodes,
@@ -341,51 +399,93 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
     } else if (item->after->role > MU_ROLE_STOPPED) {
         target = mu_names_role(item->after->role);
     }
-    return json_pack(
+    entry = json_pack(
         "{s:s, s:s, s:s?, s:s?, s:s, s:s, s:o, s:b, s:b, s:b, s:s?, s:o, s:s?, s:s}", "id",
         item->name, "kind", "primitive", "agent",
         item->index == MU_CONFIG_NONE ? NULL : item->agent, "parent",
-        item->parent ? item->parent->name : NULL, "role", mu_names_role(item->role),
+        parent_name(build, item), "role", mu_names_role(item->role),
         "target_role", target, "nodes", nodes, "managed", item->is_managed ? 1 : 0,
         "failed", item->is_failed ? 1 : 0, "blocked", item->is_blocked ? 1 : 0,
         "pending", item->next, "since", mu_show_time(since_of(build, item)), "reason",
         item->reason, "state", state_word(item->role, item->is_failed, item->is_unknown));
+    if (item->is_connection) {
+        (void)json_object_set_new(entry, "remote_node", json_string(item->id));
+    }
+    if (item->index != MU_CONFIG_NONE &&
+        build->sight->snapshot->config->resources[item->index].is_implied) {
+        (void)json_object_set_new(entry, "implied", json_true());
+    }
+    return entry;
 }
 
-/* A group or a clone, with what its instances have in common: they follow it. */
+/* Lists each node of 'count' rows once. A bundle is where its containers are. */
 static json_t *
-container_json(const struct build *build, const struct mu_tree_item *const *row)
+places_build(const struct build *build, const struct mu_tree_item *const *rows, uint32_t count)
 {
-    const struct mu_tree_item *item = *row;
     const struct mu_status *status = build->sight->snapshot->status;
-    bool *is_there = mu_arena_new(build->arena, bool, (size_t)status->nodes_count + 1);
+    uint32_t call = ++build->listed_for[status->nodes_count];
     json_t *nodes = json_array();
+
+    for (uint32_t i = 0; i < count; i++) {
+        bool counts = rows[i]->part == MU_TREE_PART_NONE || rows[i]->part == MU_TREE_PART_CONTAINER;
+
+        for (uint32_t j = 0; j < rows[i]->nodes_count && counts; j++) {
+            uint32_t node = rows[i]->nodes[j];
+
+            if (build->listed_for[node] != call) {
+                build->listed_for[node] = call;
+                (void)json_array_append_new(nodes, json_string(status->nodes[node].name));
+            }
+        }
+    }
+    return nodes;
+}
+
+/* A group, clone or bundle, with what the 'count' rows in it have in common. */
+static json_t *
+container_json(const struct build *build, const struct mu_tree_item *item,
+               const struct mu_tree_item *const *rows, uint32_t count)
+{
+    enum mu_role role = MU_ROLE_STOPPED;
     const char *reason = NULL;
     int64_t since_ms = 0;
 
-    for (uint32_t i = 1; i <= item->rows_count; i++) {
-        int64_t its_ms = row[i]->resource ? since_of(build, row[i]) : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        int64_t its_ms = rows[i]->resource ? since_of(build, rows[i]) : 0;
 
         since_ms = its_ms > since_ms ? its_ms : since_ms;
-        reason = reason ? reason : row[i]->reason;
-        for (uint32_t j = 0; j < row[i]->nodes_count; j++) {
-            uint32_t node = row[i]->nodes[j];
-
-            if (!is_there[node]) {
-                is_there[node] = true;
-                (void)json_array_append_new(nodes,
-                                            json_string(status->nodes[node].name));
-            }
+        role = rows[i]->role > role ? rows[i]->role : role;
+        if (!reason || (rows[i]->part == MU_TREE_PART_CONTAINER && rows[i]->reason)) {
+            reason = rows[i]->reason;
         }
     }
     return json_pack(
         "{s:s, s:s, s:n, s:s?, s:s, s:b, s:b, s:b, s:n, s:b, s:o, s:s, s:o, s:s?, s:s}", "id",
-        item->name, "kind", item->kind == MU_RESOURCE_GROUP ? "group" : "clone", "agent",
-        "parent", item->parent ? item->parent->name : NULL, "target_role",
+        item->name, "kind", mu_names_resource_kind(item->kind), "agent", "parent",
+        item->parent ? item->parent->name : NULL, "target_role",
         item->wanted ? item->wanted : "Started", "managed", 1, "failed", 0, "blocked", 0,
-        "pending", "promotable", item->is_promotable ? 1 : 0, "nodes", nodes, "role",
-        mu_names_role(item->role > MU_ROLE_STOPPED ? item->role : MU_ROLE_STOPPED),
-        "since", mu_show_time(since_ms), "reason", reason, "state", container_state(row));
+        "pending", "promotable", item->is_promotable ? 1 : 0, "nodes",
+        places_build(build, rows, count), "role", mu_names_role(role), "since",
+        mu_show_time(since_ms), "reason", reason, "state", container_state(rows, count));
+}
+
+/* The replica whose first part is in 'rows', of which 'left' remain. */
+static json_t *
+replica_json(const struct build *build, const struct mu_tree_item *const *rows, size_t left)
+{
+    const struct mu_tree_item *first = rows[0];
+    uint32_t count = 1;
+    json_t *entry;
+
+    while (count < left && rows[count]->parent == first->parent &&
+           rows[count]->part > rows[count - 1]->part && rows[count]->replica == first->replica) {
+        count++;
+    }
+    entry = container_json(build, first->parent, rows, count);
+    fields_add(entry, json_pack("{s:s, s:s, s:s, s:s?}", "id", parent_name(build, first), "kind",
+                                "replica", "parent", first->parent->name, "address",
+                                mu_tree_get_address(build->sight->snapshot->config, first)));
+    return entry;
 }
 
 static json_t *
@@ -399,9 +499,14 @@ resources_build(const struct build *build)
         const struct mu_tree_item *const *row =
             (const struct mu_tree_item *const *)&tree->rows.items[i];
 
-        (void)json_array_append_new(resources, (*row)->kind == MU_RESOURCE_PRIMITIVE
-                                                   ? instance_json(build, *row)
-                                                   : container_json(build, row));
+        if ((*row)->part != MU_TREE_PART_NONE &&
+            (row[-1]->part == MU_TREE_PART_NONE || row[-1]->replica != (*row)->replica)) {
+            (void)json_array_append_new(resources, replica_json(build, row, tree->rows.count - i));
+        }
+        (void)json_array_append_new(resources,
+                                    (*row)->kind == MU_RESOURCE_PRIMITIVE
+                                        ? instance_json(build, *row)
+                                        : container_json(build, *row, row + 1, (*row)->rows_count));
     }
     /* What runs and is configured no longer. */
     for (uint32_t i = 0; i < tree->instances_count; i++) {
@@ -472,7 +577,7 @@ health_of(const struct build *build, bool is_degraded)
     for (uint32_t i = 0; i < build->tree.instances_count; i++) {
         const struct mu_tree_item *one = build->tree.instances[i];
 
-        if (one->index == MU_CONFIG_NONE || one->is_disabled ||
+        if (one->index == MU_CONFIG_NONE || one->is_disabled || one->is_connection ||
             build->sight->snapshot->config->resources[one->index].agent_class ==
                 MU_AGENT_FENCE) {
             continue;
@@ -499,23 +604,33 @@ place_cmp(const void *a, const void *b)
 json_t *
 mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
 {
-    struct build build = {.sight = sight, .arena = scratch};
+    struct mu_history_index histories = {.state = sight->state, .arena = scratch};
+    struct build build = {.sight = sight, .arena = scratch, .histories = &histories};
     bool is_degraded = false;
     json_t *problems;
 
     if (sight->snapshot) {
         mu_tree_make(&build.tree, scratch, sight->snapshot, sight->plan);
+        build.listed_for =
+            mu_arena_new(scratch, uint32_t, (size_t)sight->snapshot->status->nodes_count + 1);
         /* What is active more than once is listed in the order of the nodes. */
         for (uint32_t i = 0; i < build.tree.instances_count; i++) {
             struct mu_tree_item *one = build.tree.instances[i];
 
             qsort(one->nodes, one->nodes_count, sizeof(one->nodes[0]), place_cmp);
+            if (one->is_connection && mu_remotes_is_retried(sight->state, one->id)) {
+                one->nodes_count = 0;
+                one->role = MU_ROLE_STOPPED;
+                one->next = NULL;
+                one->reason = one->is_disabled ? one->reason : "its node is unreachable";
+            }
             if (is_waiting(sight)) {
                 one->is_unknown = true;
                 one->reason = one->is_disabled ? one->reason : "the cluster has not started";
             }
         }
     }
+    build.is_paused = sight->state && mu_show_remote_check_pause(sight->state, scratch).text;
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down(sight, &build.tree, scratch);

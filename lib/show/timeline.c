@@ -222,6 +222,16 @@ is_node_off(const json_t *one, const struct mu_state *state)
     return node && node->state == MU_NODE_STATE_DOWN && node->was_fenced;
 }
 
+/* An unclean remote node can return without a fencing, as during a pause. */
+static bool
+is_node_back(const json_t *one, const struct mu_state *state)
+{
+    const char *name = json_string_value(json_object_get(one, "node"));
+    const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
+
+    return node && !mu_state_is_voter(node) && node->state == MU_NODE_STATE_ACTIVE;
+}
+
 void
 mu_timeline_look(struct mu_timeline *timeline,
                  const struct mu_sight *sight, json_t *ended)
@@ -240,7 +250,7 @@ mu_timeline_look(struct mu_timeline *timeline,
         if (!is_recovering(one) && is_node_off(one, sight->state)) {
             set(one, "fence_done_after_ms", sight->wall_ms);
         }
-        if (sight->is_idle && is_recovering(one) &&
+        if (sight->is_idle && (is_recovering(one) || is_node_back(one, sight->state)) &&
             (has_steps || sight->wall_ms - begun_ms(one) >= QUIET_MS)) {
             set(one, "settled_after_ms", sight->wall_ms);
             if (!is_open(one)) {

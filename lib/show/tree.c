@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/params.h"
 
@@ -14,7 +15,6 @@ struct build {
     const struct mu_snapshot *snapshot;
     const struct mu_config *config;
     const struct mu_plan *plan;
-    uint32_t *first; /* By primitive: the first of its instances. */
 };
 
 /* The steps of a plan by primitive; no arrays: there are none. */
@@ -40,7 +40,8 @@ steps_of(const struct build *build, const struct steps *steps, uint32_t primitiv
 }
 
 /* Chains the steps of the plan by primitive, in their order. What waits for a
- * fencing may wait long, which is no passing state: then there are none. */
+ * fencing may wait long, which is no passing state: then there are none. The
+ * fencing of a remote node holds up only what was on that node. */
 static struct steps
 steps_make(const struct build *build)
 {
@@ -56,7 +57,7 @@ steps_make(const struct build *build)
     for (uint32_t i = plan->actions_count; i > 0; i--) {
         const struct mu_action *one = &plan->actions[i - 1];
 
-        if (one->kind == MU_ACTION_FENCE) {
+        if (one->kind == MU_ACTION_FENCE && !build->snapshot->status->nodes[one->node].is_remote) {
             return (struct steps){NULL, NULL};
         }
         if (is_step(one)) {
@@ -180,16 +181,23 @@ instance_make(const struct build *build, const struct mu_plan_placement *places,
         .is_managed = places->is_managed,
         .is_removed = places->is_removed,
         .is_disabled = places->is_disabled,
+        .is_connection = places->primitive != MU_PLAN_NONE &&
+                         build->config->resources[places->primitive].remote_node != MU_CONFIG_NONE,
     };
     colon = strrchr(item->name, ':');
     if (colon && mu_text_parse_int64(colon + 1, &number) == 0) {
         item->number = (uint32_t)number;
     }
+    item->is_stranded = places->is_managed && places->node != MU_PLAN_NONE;
     for (uint32_t i = 0; i < count; i++) {
         if (places[i].node != MU_PLAN_NONE) {
+            item->is_stranded &= !build->plan->nodes_before[places[i].node].is_online &&
+                                 !build->plan->nodes_before[places[i].node].is_unclean;
             nodes[item->nodes_count++] = places[i].node;
             build->tree->running_counts[places[i].node]++;
-            item->is_unknown |= build->plan->nodes_before[places[i].node].is_unclean;
+            item->is_unknown |= build->plan->nodes_before[places[i].node].is_unclean ||
+                                build->snapshot->status->nodes[places[i].node].remote_state ==
+                                    MU_REMOTE_STATE_UNCLEAN;
         }
     }
     return item;
@@ -245,8 +253,8 @@ instances_make(struct build *build)
 
         item->reason = item->after ? reason_of(build, item) : NULL;
         item->next = item->pending  ? item->pending
-                     : item->reason ? next_task(build, &steps, item)
-                                    : NULL;
+                     : item->reason && !item->is_unknown ? next_task(build, &steps, item)
+                                                         : NULL;
     }
 }
 
@@ -279,7 +287,10 @@ meta_read(const struct build *build, struct mu_tree_item *item)
     if (!copies || mu_text_parse_int64(copies, &item->copies_max)) {
         item->copies_max = build->snapshot->status->nodes_count;
     }
-    if (item->kind != MU_RESOURCE_PRIMITIVE) {
+    /* The scheduler treats what waits for a paused fencing as unmanaged. */
+    if (item->kind != MU_RESOURCE_PRIMITIVE ||
+        (item->is_unknown && !item->is_managed &&
+         build->snapshot->status->is_remote_fencing_paused)) {
         item->is_managed = meta_is(&context, "is-managed", true) &&
                            !build->config->options.maintenance_mode;
     }
@@ -311,14 +322,24 @@ static void
 primitive_add(const struct build *build, uint32_t index, struct mu_tree_item *parent)
 {
     const struct mu_tree *tree = build->tree;
+    bool is_copy = parent && parent->number != MU_CONFIG_NONE;
+    uint32_t begin = tree->first[index];
 
-    for (uint32_t i = build->first[index];
+    /* Copies are usually numbered without gaps, which spares the search. */
+    if (is_copy && parent->number < tree->instances_count - begin &&
+        tree->instances[begin + parent->number]->index == index &&
+        tree->instances[begin + parent->number]->number == parent->number) {
+        begin += parent->number;
+    }
+    for (uint32_t i = begin;
          i < tree->instances_count && tree->instances[i]->index == index; i++) {
         struct mu_tree_item *item = tree->instances[i];
         const char *colon = strrchr(item->id, ':');
 
-        if (parent && parent->number != MU_CONFIG_NONE &&
-            parent->number != item->number) {
+        if (is_copy && item->number != MU_CONFIG_NONE && item->number > parent->number) {
+            break;
+        }
+        if (is_copy && parent->number != item->number) {
             continue;
         }
         /* Numbers of what is not unique are nobody's business. */
@@ -327,6 +348,124 @@ primitive_add(const struct build *build, uint32_t index, struct mu_tree_item *pa
                                         (size_t)(colon - item->id));
         }
         item_put(build, item, parent);
+    }
+}
+
+static struct mu_tree_item *
+first_instance(const struct mu_tree *tree, uint32_t index)
+{
+    uint32_t at = index == MU_CONFIG_NONE ? tree->instances_count : tree->first[index];
+
+    return at < tree->instances_count && tree->instances[at]->index == index ? tree->instances[at]
+                                                                             : NULL;
+}
+
+/* Returns the replica of 'bundle' on whose node 'item' is active, or MU_CONFIG_NONE. */
+static uint32_t
+replica_of(const struct build *build, uint32_t bundle, const struct mu_tree_item *item)
+{
+    uint32_t node = item->nodes_count > 0
+                        ? build->snapshot->status->nodes[item->nodes[0]].config_node
+                        : MU_CONFIG_NONE;
+    uint32_t connection = node == MU_CONFIG_NONE ? node : build->config->nodes[node].connection;
+
+    return connection != MU_CONFIG_NONE && build->config->resources[connection].parent == bundle
+               ? mu_config_bundle_number(build->config, connection)
+               : MU_CONFIG_NONE;
+}
+
+/* Returns 'count' if there is none. */
+static uint32_t
+first_free(struct mu_tree_item *const *contents, uint32_t count)
+{
+    uint32_t at = 0;
+
+    while (at < count && contents[at]) {
+        at++;
+    }
+    return at;
+}
+
+/* Returns, by replica, the instance of the bundle's primitive: the one that is active there, else
+ * the one of its number. Instances that fit no replica follow, up to a null. */
+static struct mu_tree_item **
+contents_of(const struct build *build, uint32_t bundle, uint32_t replicas)
+{
+    const struct mu_tree *tree = build->tree;
+    uint32_t index = mu_config_bundle_primitive(build->config, bundle);
+    uint32_t begin = first_instance(tree, index) ? tree->first[index] : 0;
+    uint32_t end = begin;
+    uint32_t extra = replicas;
+    struct mu_tree_item **contents;
+
+    while (index != MU_CONFIG_NONE && end < tree->instances_count &&
+           tree->instances[end]->index == index) {
+        end++;
+    }
+    contents =
+        mu_arena_new(build->arena, struct mu_tree_item *, (size_t)replicas + end - begin + 1);
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t i = begin; i < end; i++) {
+            struct mu_tree_item *item = tree->instances[i];
+            uint32_t at = pass == 0 ? replica_of(build, bundle, item) : item->number;
+
+            if ((item->nodes_count > 0) != (pass == 0)) {
+                continue;
+            }
+            if (pass == 1 && at < replicas && contents[at]) {
+                at = first_free(contents, replicas);
+            }
+            contents[at < replicas && !contents[at] ? at : extra++] = item;
+        }
+    }
+    return contents;
+}
+
+static void
+part_put(const struct build *build, struct mu_tree_item *item, struct mu_tree_item *bundle,
+         enum mu_tree_part part, uint32_t replica)
+{
+    if (!item) {
+        return;
+    }
+    if (part == MU_TREE_PART_PRIMITIVE && !bundle->is_unique) {
+        item->id = build->config->resources[item->index].id;
+    }
+    item->part = part;
+    item->replica = replica;
+    item_put(build, item, bundle);
+}
+
+/* The implied clone is left out. */
+static void
+replicas_add(const struct build *build, struct mu_tree_item *bundle)
+{
+    const struct mu_config_bundle *settings = build->config->resources[bundle->index].bundle;
+    uint32_t count = (uint32_t)settings->replicas;
+    struct mu_tree_item **contents = contents_of(build, bundle->index, count);
+    enum mu_role best[MU_TREE_PART_CONNECTION + 1] = {MU_ROLE_UNKNOWN};
+
+    bundle->is_promotable = settings->promoted_max > 0;
+    bundle->is_unique = settings->replicas_per_host > 1;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_config_replica replica =
+            mu_config_bundle_replica(build->config, bundle->index, i);
+        struct mu_tree_item *parts[] = {
+            [MU_TREE_PART_ADDRESS] = first_instance(build->tree, replica.address),
+            [MU_TREE_PART_PRIMITIVE] = contents[i],
+            [MU_TREE_PART_CONTAINER] = first_instance(build->tree, replica.container),
+            [MU_TREE_PART_CONNECTION] = first_instance(build->tree, replica.connection)};
+
+        for (unsigned k = MU_TREE_PART_ADDRESS; k <= MU_TREE_PART_CONNECTION; k++) {
+            part_put(build, parts[k], bundle, (enum mu_tree_part)k, i);
+            best[k] = parts[k] && parts[k]->role > best[k] ? parts[k]->role : best[k];
+        }
+    }
+    for (size_t i = 0; i < bundle->children.count; i++) {
+        bundle->children.items[i]->best_role = best[bundle->children.items[i]->part];
+    }
+    for (uint32_t i = count; contents[i]; i++) {
+        item_put(build, contents[i], bundle);
     }
 }
 
@@ -372,7 +511,10 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
     }
     item->name = item->id;
     item_put(build, item, parent);
-    for (uint32_t i = 0; i < resource->children_count; i++) {
+    if (resource->bundle) {
+        replicas_add(build, item);
+    }
+    for (uint32_t i = 0; i < resource->children_count && !resource->bundle; i++) {
         uint32_t child = resource->first_child + i;
         uint32_t leaf = resources[child].first_child;
 
@@ -382,13 +524,30 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
             continue;
         }
         /* One group for each copy of its first member. */
-        for (uint32_t j = build->first[leaf];
+        for (uint32_t j = tree->first[leaf];
              j < tree->instances_count && tree->instances[j]->index == leaf; j++) {
             resource_add(build, child, item, tree->instances[j]->number);
         }
     }
     item->rows_count = (uint32_t)(tree->rows.count - row - 1);
     sum_up(item);
+}
+
+static void
+best_roles_set(const struct mu_tree *tree)
+{
+    for (uint32_t i = 0, end; i < tree->instances_count; i = end) {
+        enum mu_role best = MU_ROLE_UNKNOWN;
+
+        for (end = i; end < tree->instances_count &&
+                      tree->instances[end]->index == tree->instances[i]->index;
+             end++) {
+            best = tree->instances[end]->role > best ? tree->instances[end]->role : best;
+        }
+        for (uint32_t k = i; k < end; k++) {
+            tree->instances[k]->best_role = best;
+        }
+    }
 }
 
 void
@@ -418,10 +577,11 @@ mu_tree_make(struct mu_tree *tree, struct mu_arena *arena,
     if (tree->instances_count > 1) {
         qsort(tree->instances, tree->instances_count, sizeof(void *), instance_cmp);
     }
-    build.first =
+    best_roles_set(tree);
+    tree->first =
         mu_arena_new(arena, uint32_t, (size_t)config->resources_count + 1);
     for (uint32_t i = tree->instances_count; i > removed_count; i--) {
-        build.first[tree->instances[i - 1 - removed_count]->index] =
+        tree->first[tree->instances[i - 1 - removed_count]->index] =
             i - 1 - removed_count;
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
@@ -432,4 +592,13 @@ mu_tree_make(struct mu_tree *tree, struct mu_arena *arena,
     for (uint32_t i = 0; i < removed_count; i++) {
         item_put(&build, removed[i], NULL);
     }
+}
+
+const char *
+mu_tree_get_address(const struct mu_config *config, const struct mu_tree_item *item)
+{
+    return item->part == MU_TREE_PART_ADDRESS
+               ? mu_config_lookup(&config->resources[item->index].params, "ip",
+                                  &(struct mu_rule_input){0}, NULL)
+               : NULL;
 }

@@ -16,6 +16,15 @@
 #include "base/vec.h"
 #include "sched/plan.h"
 
+/* What a primitive is to a replica of a bundle, in the order in which parts are listed. */
+enum mu_tree_part {
+    MU_TREE_PART_NONE,
+    MU_TREE_PART_ADDRESS,
+    MU_TREE_PART_PRIMITIVE,
+    MU_TREE_PART_CONTAINER,
+    MU_TREE_PART_CONNECTION,
+};
+
 struct mu_tree_item {
     enum mu_resource_kind kind;
     const char *id;       /* Copies that are not told apart share it. */
@@ -26,6 +35,11 @@ struct mu_tree_item {
                              configured. */
     uint32_t number;      /* Of the copy, or MU_CONFIG_NONE outside clones. */
     enum mu_role role;    /* The most it is anywhere. */
+    enum mu_role best_role; /* The highest among the copies of a primitive. The same part of
+                               all replicas counts as copies. */
+    enum mu_tree_part part; /* The children of a bundle are parts, replica by replica. */
+    uint32_t replica;       /* Of a part: the number of its replica. */
+    bool is_connection;     /* The primitive connects to the remote node of its name. */
     const char *wanted;   /* target-role as it is written, or null. */
     enum mu_role target;  /* The same; UNKNOWN: not set. */
     uint32_t *nodes;      /* Where a primitive is active, into status->nodes, in
@@ -41,6 +55,8 @@ struct mu_tree_item {
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
     bool is_failure_ignored; /* A primitive failed with on-fail=ignore. */
     bool is_unknown; /* A primitive was last seen on an unclean node. */
+    bool is_stranded; /* A managed primitive was last seen only on nodes that are offline and
+                         not unclean, as in a failed guest. */
     bool is_in_maintenance; /* Its own. */
     bool is_promotable, is_unique;
     int64_t copies_max; /* Clones: clone-max. */
@@ -55,11 +71,15 @@ struct mu_tree {
     MU_VEC(struct mu_tree_item *) rows;  /* All, each followed by what is in it. */
     struct mu_tree_item **instances; /* Primitives, by 'index', then by name. */
     uint32_t instances_count;
+    uint32_t *first; /* By configured primitive: the first of its instances, if it has any. */
     uint32_t *running_counts; /* Instances that are active, by node. */
 };
 
 /* Makes the tree on 'arena'; it borrows from 'snapshot' and 'plan'. */
 void mu_tree_make(struct mu_tree *tree, struct mu_arena *arena,
                   const struct mu_snapshot *snapshot, const struct mu_plan *plan);
+
+/* Returns the IP address that the part 'item' of a replica manages, or null. */
+const char *mu_tree_get_address(const struct mu_config *config, const struct mu_tree_item *item);
 
 #endif /* MU_SHOW_TREE_H */

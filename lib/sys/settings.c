@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "base/typography.h"
 #include "model/names.h"
+#include "remote/link.h"
 
 enum { FILE_SIZE_MAX = 64 << 10, ARENA_SIZE_MAX = 1 << 20 };
 
@@ -51,6 +52,7 @@ mu_settings_init(struct mu_settings *settings)
         .state_folder = "/var/lib/muster",
         .run_folder = "/run/muster",
         .transfer_port = 5406,
+        .remote_port = MU_LINK_PORT,
     };
 }
 
@@ -117,19 +119,28 @@ take_level(struct mu_settings *settings, const char *value,
 }
 
 static int
-take_port(struct mu_settings *settings, const char *value, struct mu_errbuf *err)
+take_port(uint16_t *setting, const char *name, const char *value, struct mu_errbuf *err)
 {
+    bool may_be_none = strcmp(name, "transfer_port") == 0;
     int64_t port = 0;
 
-    if (strcmp(value, "none") != 0 &&
+    if (!(may_be_none && strcmp(value, "none") == 0) &&
         (mu_text_parse_int64(value, &port) < 0 || port < 1 || port > UINT16_MAX)) {
-        mu_errbuf_set(err,
-                      "invalid value \"%s\" for transfer_port: expected a "
-                      "number from 1 to 65535, or \"none\"",
-                      value);
+        mu_errbuf_set(err, "invalid value \"%s\" for %s: expected a number from 1 to 65535%s",
+                      value, name, may_be_none ? ", or \"none\"" : "");
         return -EBADMSG;
     }
-    settings->transfer_port = (uint16_t)port;
+    *setting = (uint16_t)port;
+    return 0;
+}
+
+static int
+take_address(struct mu_settings *settings, const char *value, struct mu_errbuf *err)
+{
+    if (!mu_text_format(settings->remote_address, sizeof(settings->remote_address), "%s", value)) {
+        mu_errbuf_set(err, "the value of remote_address is too long");
+        return -EBADMSG;
+    }
     return 0;
 }
 
@@ -137,7 +148,8 @@ take_port(struct mu_settings *settings, const char *value, struct mu_errbuf *err
 static int
 refuse_name(const char *name, struct mu_errbuf *err)
 {
-    static const char *const others[] = {"log_level", "memory_lock", "transfer_port"};
+    static const char *const others[] = {"log_level", "memory_lock", "transfer_port",
+                                         "remote_port", "remote_address"};
     size_t count = sizeof(text_settings) / sizeof(text_settings[0]);
     const char *nearest = NULL;
     unsigned least = 4;
@@ -171,7 +183,13 @@ take_value(struct mu_settings *settings, const char *name, const char *value,
         return take_level(settings, value, err);
     }
     if (strcmp(name, "transfer_port") == 0) {
-        return take_port(settings, value, err);
+        return take_port(&settings->transfer_port, name, value, err);
+    }
+    if (strcmp(name, "remote_port") == 0) {
+        return take_port(&settings->remote_port, name, value, err);
+    }
+    if (strcmp(name, "remote_address") == 0) {
+        return take_address(settings, value, err);
     }
     if (strcmp(name, "memory_lock") == 0) {
         if (mu_text_parse_bool(value, &settings->is_memory_locked) < 0) {

@@ -33,6 +33,8 @@ struct mu_settings {
                                                     none */
     bool is_memory_locked;                       /* memory_lock */
     uint16_t transfer_port;                      /* transfer_port; 0: none */
+    uint16_t remote_port;                        /* remote_port */
+    char remote_address[MU_SETTINGS_VALUE_SIZE]; /* remote_address, or empty: all */
 };
 
 /* Sets what holds without a file. */

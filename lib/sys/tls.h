@@ -5,7 +5,7 @@
 /* TLS: a blocking TCP connection between two holders of a pre-shared key.
  *
  * TLS 1.3 by GnuTLS, with an ephemeral key exchange. Both ends prove that they have the
- * key before any data is sent. musterd does not link this module. */
+ * key before any data is sent. The daemons use tls_stream.h instead. */
 
 #include <stddef.h>
 #include <stdint.h>

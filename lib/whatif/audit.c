@@ -53,8 +53,29 @@ is_voter(const struct mu_snapshot *snapshot, uint32_t node)
 static bool
 is_here(const struct mu_snapshot *snapshot, uint32_t node)
 {
-    return snapshot->status->nodes[node].is_member &&
-           snapshot->status->nodes[node].join == MU_JOIN_MEMBER;
+    const struct mu_status_node *status = &snapshot->status->nodes[node];
+
+    return status->is_remote ? status->remote_state == MU_REMOTE_STATE_ONLINE
+                             : status->is_member && status->join == MU_JOIN_MEMBER;
+}
+
+/* Tells whether the failure of 'node' is simulated, alone or 'is_paired' with another. */
+static bool
+is_tried(const struct mu_audit *audit, uint32_t node, bool is_paired)
+{
+    return is_voter(audit->snapshot, node)
+               ? is_here(audit->snapshot, node)
+               : audit->remotes.is_tried[node] && (!is_paired || audit->remotes.has_pairs);
+}
+
+/* Fence devices and connections are means, and what their loss costs shows in the services. */
+static bool
+is_service(const struct mu_config *config, uint32_t index)
+{
+    const struct mu_config_resource *resource = &config->resources[index];
+
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class != MU_AGENT_FENCE &&
+           resource->remote_node == MU_CONFIG_NONE;
 }
 
 static void
@@ -78,11 +99,14 @@ tally_init(struct mu_arena *arena, const struct mu_config *config,
 }
 
 static bool
-is_up(const struct mu_snapshot *snapshot, const struct mu_plan_placement *place)
+is_up(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+      const struct mu_plan_placement *place)
 {
     return place->node != MU_PLAN_NONE && place->primitive != MU_CONFIG_NONE &&
            place->role >= MU_ROLE_STARTED && !place->is_failed &&
-           is_here(snapshot, place->node);
+           (is_voter(snapshot, place->node) ? is_here(snapshot, place->node)
+                                            : plan->nodes_after[place->node].is_online &&
+                                                  !plan->nodes_after[place->node].is_unclean);
 }
 
 static bool
@@ -100,16 +124,15 @@ events_make(struct mu_arena *arena, struct mu_audit *audit)
     MU_VEC(struct mu_audit_event) events = {0};
 
     for (uint32_t i = 0; i < nodes_count; i++) {
-        if (is_voter(snapshot, i) && is_here(snapshot, i)) {
+        if (is_tried(audit, i, false)) {
             *mu_vec_add(arena, &events) =
                 (struct mu_audit_event){MU_AUDIT_NODE, i, MU_PLAN_NONE};
             *mu_vec_add(arena, &events) =
                 (struct mu_audit_event){MU_AUDIT_MAINTENANCE, i, MU_PLAN_NONE};
         }
         for (uint32_t k = i + 1;
-             audit->members >= PAIR_NODES_MIN && k < nodes_count; k++) {
-            if (is_voter(snapshot, i) && is_here(snapshot, i) &&
-                is_voter(snapshot, k) && is_here(snapshot, k)) {
+             audit->members >= PAIR_NODES_MIN && is_tried(audit, i, true) && k < nodes_count; k++) {
+            if (is_tried(audit, k, true)) {
                 *mu_vec_add(arena, &events) =
                     (struct mu_audit_event){MU_AUDIT_PAIR, i, k};
             }
@@ -123,7 +146,7 @@ events_make(struct mu_arena *arena, struct mu_audit *audit)
                 *mu_vec_add(arena, &events) =
                     (struct mu_audit_event){MU_AUDIT_DEVICE, i, MU_PLAN_NONE};
             }
-        } else if (audit->tally.running[i] > 0) {
+        } else if (audit->tally.running[i] > 0 && is_service(snapshot->config, i)) {
             *mu_vec_add(arena, &events) =
                 (struct mu_audit_event){MU_AUDIT_RESOURCE, i, MU_PLAN_NONE};
         }
@@ -166,16 +189,18 @@ mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     audit->snapshot = snapshot;
     audit->facts = *facts;
     at_rest(arena, audit);
+    audit->snapshot = mu_audit_remote_state(arena, audit->snapshot, audit->plan);
     if (!facts->votes) {
         audit->facts.votes = votes_assume(arena, audit->snapshot);
     }
     audit->leases = mu_leases_make(arena, audit->snapshot, facts->votes);
+    audit->remotes = mu_audit_remote_choose(arena, audit->snapshot, audit->leases);
     votes_count(audit);
     tally_init(arena, snapshot->config, &audit->tally);
     for (uint32_t i = 0; i < audit->plan->after_count; i++) {
         const struct mu_plan_placement *place = &audit->plan->after[i];
 
-        if (is_up(audit->snapshot, place)) {
+        if (is_up(audit->snapshot, audit->plan, place)) {
             audit->tally.running[place->primitive]++;
             audit->tally.promoted[place->primitive] +=
                 place->role == MU_ROLE_PROMOTED;
@@ -216,6 +241,21 @@ fault_find(const struct mu_audit *audit, uint32_t node)
     return (struct mu_audit_fault){.node = name};
 }
 
+/* Tells whether the fencing of 'node' can depend on what fails in 'trial'. A remote node has no
+ * part in the votes, and there may be a device for each one. */
+static bool
+may_depend_on(const struct trial *trial, uint32_t node)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    const struct mu_audit_event *event = &trial->outcome->event;
+    const struct mu_params_context device = {
+        .config = snapshot->config, .resource = event->first, .now_ms = snapshot->now_ms};
+
+    return is_voter(snapshot, node) ||
+           (event->kind == MU_AUDIT_DEVICE && mu_audit_remote_is_machine(snapshot, node) &&
+            mu_device_knows(trial->arena, &device, snapshot->status->nodes[node].name, NULL));
+}
+
 /* A device, a witness or a disk is missed when a node is to be fenced, not before. */
 static void
 fencing_compare(struct trial *trial, const struct mu_fenceable *after, const char *cause)
@@ -226,8 +266,8 @@ fencing_compare(struct trial *trial, const struct mu_fenceable *after, const cha
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const char *name = snapshot->status->nodes[i].name;
 
-        if (!is_voter(snapshot, i) || !mu_fenceable_test(&before, i, trial->arena) ||
-            mu_fenceable_test(after, i, trial->arena)) {
+        if (!may_depend_on(trial, i) || mu_fenceable_test(after, i, trial->arena) ||
+            !mu_fenceable_test(&before, i, trial->arena)) {
             continue;
         }
         *mu_vec_add(trial->arena, &trial->losses) = (struct mu_audit_loss){
@@ -340,6 +380,30 @@ fence_fault(const struct trial *trial, uint32_t node)
                : NULL;
 }
 
+static bool
+has_no_member_left(const struct trial *trial)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < trial->lost_count; i++) {
+        count += is_voter(trial->snapshot, trial->lost[i]) ? 1 : 0;
+    }
+    return trial->lost_count > 0 && count >= trial->audit->members;
+}
+
+/* A remote node that runs nothing is written off without fencing. */
+static bool
+needs_fencing(const struct trial *trial, uint32_t node)
+{
+    const struct mu_plan *plan = trial->audit->plan;
+    bool is_busy = is_voter(trial->snapshot, node);
+
+    for (uint32_t i = 0; !is_busy && i < plan->after_count; i++) {
+        is_busy = plan->after[i].node == node;
+    }
+    return is_busy;
+}
+
 /* Returns what stands in the way of any recovery, or null. */
 static const char *
 recovery_fault(const struct trial *trial)
@@ -352,7 +416,7 @@ recovery_fault(const struct trial *trial)
                             snapshot->status->nodes[trial->lost[0]].name,
                             trial->outcome->resets.text);
     }
-    if (trial->lost_count >= trial->audit->members) {
+    if (has_no_member_left(trial)) {
         return "no other node is online";
     }
     if (!snapshot->is_quorate) {
@@ -364,7 +428,8 @@ recovery_fault(const struct trial *trial)
     for (uint32_t i = 0;
          snapshot->config->options.fencing_enabled && i < trial->lost_count;
          i++) {
-        const char *fault = fence_fault(trial, trial->lost[i]);
+        const char *fault =
+            needs_fencing(trial, trial->lost[i]) ? fence_fault(trial, trial->lost[i]) : NULL;
 
         if (fault) {
             return fault;
@@ -392,7 +457,7 @@ place_of(const struct mu_audit *audit, uint32_t primitive)
     for (uint32_t i = 0; i < audit->plan->after_count; i++) {
         const struct mu_plan_placement *place = &audit->plan->after[i];
 
-        if (place->primitive == primitive && is_up(audit->snapshot, place) &&
+        if (place->primitive == primitive && is_up(audit->snapshot, audit->plan, place) &&
             (!found || place->role > found->role)) {
             found = place;
         }
@@ -507,7 +572,7 @@ trial_tally(struct trial *trial)
     for (uint32_t i = 0; i < trial->plan->after_count; i++) {
         const struct mu_plan_placement *place = &trial->plan->after[i];
 
-        if (is_up(trial->snapshot, place) &&
+        if (is_up(trial->snapshot, trial->plan, place) &&
             (!starts_in_vain(trial, place) || runs_on(trial, place))) {
             trial->tally.running[place->primitive]++;
             trial->tally.promoted[place->primitive] +=
@@ -522,8 +587,9 @@ is_short(const struct trial *trial)
     const struct mu_audit_tally *old = &trial->audit->tally;
 
     for (uint32_t i = 0; i < trial->snapshot->config->resources_count; i++) {
-        if (trial->tally.running[i] < old->running[i] ||
-            trial->tally.promoted[i] < old->promoted[i]) {
+        if (trial->snapshot->config->resources[i].remote_node == MU_CONFIG_NONE &&
+            (trial->tally.running[i] < old->running[i] ||
+             trial->tally.promoted[i] < old->promoted[i])) {
             return true;
         }
     }
@@ -566,7 +632,7 @@ moves_count(struct trial *trial)
     for (uint32_t i = 0; i < audit->plan->after_count; i++) {
         const struct mu_plan_placement *place = &audit->plan->after[i];
 
-        if (is_up(audit->snapshot, place)) {
+        if (is_up(audit->snapshot, audit->plan, place)) {
             was_there[(size_t)place->primitive * nodes_count + place->node] =
                 true;
         }
@@ -574,8 +640,8 @@ moves_count(struct trial *trial)
     for (uint32_t i = 0; i < trial->plan->after_count; i++) {
         const struct mu_plan_placement *place = &trial->plan->after[i];
 
-        if (is_up(trial->snapshot, place) && !starts_in_vain(trial, place) &&
-            !is_fence_device(trial->snapshot->config, place->primitive) &&
+        if (is_up(trial->snapshot, trial->plan, place) && !starts_in_vain(trial, place) &&
+            is_service(trial->snapshot->config, place->primitive) &&
             !was_there[(size_t)place->primitive * nodes_count + place->node]) {
             trial->outcome->moved_count++;
         }
@@ -606,7 +672,8 @@ unplaced_find(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
 
         if (place->primitive == primitive &&
             (place->node == MU_PLAN_NONE || place->role <= MU_ROLE_STOPPED ||
-             !snapshot->status->nodes[place->node].is_member)) {
+             !(is_voter(snapshot, place->node) ? snapshot->status->nodes[place->node].is_member
+                                               : plan->nodes_after[place->node].is_online))) {
             *ret_reason = place->reason;
             return place->index;
         }
@@ -682,7 +749,7 @@ lost_text(struct trial *trial, uint32_t primitive)
     if (trial->outcome->resets.count > 0) {
         return trial->outcome->resets.text;
     }
-    if (trial->lost_count > 0 && trial->lost_count >= trial->audit->members) {
+    if (has_no_member_left(trial)) {
         return "no other node is online";
     }
     if (!snapshot->is_quorate) {
@@ -724,8 +791,7 @@ services_compare(struct trial *trial)
     const struct mu_config *config = trial->snapshot->config;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
-            !is_fence_device(config, i)) {
+        if (is_service(config, i)) {
             part_compare(trial, i);
         }
     }
@@ -741,7 +807,7 @@ resets_compare(struct trial *trial)
     tally_init(trial->arena, trial->snapshot->config, &trial->tally);
     for (uint32_t i = 0; i < plan->after_count; i++) {
         const struct mu_plan_placement *place = &plan->after[i];
-        bool is_kept = is_up(trial->snapshot, place);
+        bool is_kept = is_up(trial->snapshot, plan, place);
 
         for (uint32_t k = 0; is_kept && k < resets->count; k++) {
             is_kept = resets->nodes[k] != place->node;
@@ -981,9 +1047,7 @@ is_anything_running(const struct mu_audit *audit)
     const struct mu_config *config = audit->snapshot->config;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
-            config->resources[i].agent_class != MU_AGENT_FENCE &&
-            audit->tally.running[i] > 0) {
+        if (is_service(config, i) && audit->tally.running[i] > 0) {
             return true;
         }
     }
@@ -998,6 +1062,12 @@ figure_add(struct figure *figure, const char *name, bool is_lost)
         mu_text_buffer_add(&figure->names, "%s%s", figure->lost > 1 ? ", " : "",
                            name);
     }
+}
+
+bool
+mu_audit_has_all_pairs(const struct mu_audit *audit)
+{
+    return audit->remotes.has_pairs || audit->remotes.tried == 0;
 }
 
 const char *
@@ -1034,6 +1104,13 @@ mu_audit_figure(struct mu_arena *arena, const struct mu_audit *audit,
     if (nodes.count == 0) {
         return "no node is online";
     }
+    if (audit->remotes.skipped > 0 && nodes.lost == 0) {
+        return mu_text_make(arena, "survives any 1 of the %u node failures that were simulated",
+                            nodes.count);
+    }
+    if (audit->remotes.skipped > 0 && nodes.lost > NAMES_MAX) {
+        return mu_text_make(arena, "does not survive the failure of at least %u nodes", nodes.lost);
+    }
     if (nodes.lost == nodes.count) {
         return "survives no node failure";
     }
@@ -1047,8 +1124,8 @@ mu_audit_figure(struct mu_arena *arena, const struct mu_audit *audit,
                             nodes.names.data);
     }
     if (pairs.lost == 0) {
-        return pairs.count > 0 ? "survives any 2 node failures"
-                               : "survives any 1 node failure";
+        return pairs.count > 0 && mu_audit_has_all_pairs(audit) ? "survives any 2 node failures"
+                                                                : "survives any 1 node failure";
     }
     if (pairs.lost == pairs.count) {
         return "survives any 1 node failure, but not 2";

@@ -18,6 +18,7 @@
 
 #include "model/votes.h"
 #include "sched/plan.h"
+#include "whatif/audit_remote.h"
 #include "whatif/rebalance.h"
 #include "whatif/resets.h"
 
@@ -96,6 +97,7 @@ struct mu_audit {
     const struct mu_audit_event *events; /* By kind, then in the order of the
                                             configuration. */
     uint32_t events_count;
+    struct mu_audit_remotes remotes;
     uint32_t votes;   /* Nodes that vote. */
     uint32_t members; /* Of these, the ones that are there. */
 };
@@ -137,6 +139,9 @@ const char *mu_audit_advice(struct mu_arena *arena,
 const char *mu_audit_event_text(struct mu_arena *arena,
                                 const struct mu_audit *audit,
                                 struct mu_audit_event event);
+
+/* Tells whether every two nodes that matter are among the events of kind PAIR, if any are. */
+bool mu_audit_has_all_pairs(const struct mu_audit *audit);
 
 /* Returns the answer in one line, from the levels of all events of kind NODE
  * and PAIR: "survives any 1 node; not n2+n3". 'levels' are as

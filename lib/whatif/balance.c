@@ -9,6 +9,7 @@
 #include "base/vec.h"
 #include "whatif/balance_trial.h"
 
+enum { UNFIT_NAMED_MAX = 8 };
 enum {
     SETTLE_MIN_MS = 10000, /* Smoothed figures need this long to show a move. */
     GAIN_LIVE_MIN = 5,     /* Percentage points; smaller changes are not even reported. */
@@ -180,6 +181,15 @@ is_settling(const struct mu_balance_scene *scene, const char *node)
     return false;
 }
 
+bool
+mu_balance_is_bundle_node(const struct mu_snapshot *snapshot, uint32_t index)
+{
+    const uint32_t configured = snapshot->status->nodes[index].config_node;
+
+    return configured != MU_CONFIG_NONE &&
+           snapshot->config->nodes[configured].remote_kind == MU_REMOTE_KIND_BUNDLE;
+}
+
 /* Finds what keeps a node from being a target until a user acts. */
 static void
 state_find(struct search *search, uint32_t index)
@@ -189,10 +199,20 @@ state_find(struct search *search, uint32_t index)
     struct mu_balance_node *node = &search->nodes[index];
     struct host *host = &search->hosts[index];
 
-    if (!state->is_online || state->is_shutting_down) {
+    if (node->is_bundle) {
+        host->unfit = "belongs to a bundle";
+    } else if (state->is_unclean) {
+        node->state = "unclean";
+        host->unfit = "is unclean";
+        host->remedy = mu_text_make(arena, "muster node fence %s", node->name);
+    } else if (!state->is_online || state->is_shutting_down) {
         node->state = state->is_online ? "shutting down" : "offline";
         host->unfit = mu_text_make(arena, "is %s", node->state);
-        host->remedy = mu_text_make(arena, "start the cluster on %s", node->name);
+        host->remedy = mu_text_make(arena,
+                                    search->scene.snapshot->status->nodes[index].is_remote
+                                        ? "muster why %s"
+                                        : "start the cluster on %s",
+                                    node->name);
     } else if (state->is_in_maintenance) {
         node->state = "maintenance";
         host->unfit = "is in maintenance";
@@ -238,7 +258,10 @@ node_read(struct search *search, uint32_t index)
     struct mu_balance_node *node = &search->nodes[index];
     struct host *host = &search->hosts[index];
 
-    *node = (struct mu_balance_node){.name = name, .is_online = is_online};
+    *node = (struct mu_balance_node){
+        .name = name,
+        .is_online = is_online,
+        .is_bundle = mu_balance_is_bundle_node(search->scene.snapshot, index)};
     *host = (struct host){.load = load, .capacity = {1, 1}};
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
         node->percent[metric] = mu_balance_percent(load, metric);
@@ -543,17 +566,24 @@ targets_check(const struct search *search, uint32_t from)
 {
     const char *remedy = NULL;
     struct mu_text_buffer text;
+    unsigned count = 0;
 
     mu_text_buffer_init(&text, search->scene.arena);
     for (uint32_t i = 0; i < search->scene.plan->nodes_count; i++) {
         if (!search->hosts[i].unfit) {
             return NULL;
         }
-        if (i != from) {
+        if (i == from || search->nodes[i].is_bundle) {
+            continue;
+        }
+        if (count++ < UNFIT_NAMED_MAX) {
             mu_text_buffer_add(&text, "%s%s %s", text.length ? "; " : "", search->nodes[i].name,
                                search->hosts[i].unfit);
-            remedy = remedy ? remedy : search->hosts[i].remedy;
         }
+        remedy = remedy ? remedy : search->hosts[i].remedy;
+    }
+    if (count > UNFIT_NAMED_MAX) {
+        mu_text_buffer_add(&text, "; and %u more", count - UNFIT_NAMED_MAX);
     }
     if (!remedy) {
         remedy = text.length ? "wait, or add a node" : "add a node";

@@ -89,6 +89,7 @@ struct mu_balance_node {
     int64_t overloaded_ms;                     /* 0: it is not overloaded. */
     enum mu_balance_metric metric;             /* What it is short of, if so. */
     bool is_online;
+    bool is_bundle;    /* It is measured as part of its host, and not shown. */
     const char *state; /* Such as "standby", if it takes no work until a user acts; or null. */
 };
 
@@ -113,6 +114,9 @@ const char *mu_balance_condition_name(enum mu_balance_condition condition);
 /* Returns the per cent of a node that work other than jobs uses, or MU_LOAD_UNKNOWN. 'load'
  * may be null. */
 int32_t mu_balance_percent(const struct mu_load *load, enum mu_balance_metric metric);
+
+/* Tells whether the node 'index' of the status is that of a bundle's replica. */
+bool mu_balance_is_bundle_node(const struct mu_snapshot *snapshot, uint32_t index);
 
 /* Decides, on 'arena'. The result borrows from 'input'. */
 const struct mu_balance *mu_balance_decide(struct mu_arena *arena,

@@ -2,6 +2,8 @@
 #include "whatif/balance_needs.h"
 
 #include "base/text.h"
+#include "model/config_bundle.h"
+#include "whatif/balance.h"
 
 enum { MILLI = 1000 };
 
@@ -76,12 +78,16 @@ mu_balance_needs(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         const char *name = status->nodes[i].name;
 
-        items[count++] = node_need(name, mu_loads_find(loads, name));
+        if (!mu_balance_is_bundle_node(snapshot, i)) {
+            items[count++] = node_need(name, mu_loads_find(loads, name));
+        }
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *one = &config->resources[i];
 
-        if (one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE) {
+        if (one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE &&
+            one->remote_node == MU_CONFIG_NONE &&
+            mu_config_bundle_of(config, i) == MU_CONFIG_NONE) {
             items[count++] = resource_need(one->id, loads);
         }
     }

@@ -92,11 +92,13 @@ places_find(struct mu_balance_scene *scene)
         uint32_t top;
 
         if (one->primitive == MU_PLAN_NONE || one->role < MU_ROLE_STARTED ||
-            config->resources[one->primitive].agent_class == MU_AGENT_FENCE) {
+            config->resources[one->primitive].agent_class == MU_AGENT_FENCE ||
+            config->resources[one->primitive].remote_node != MU_CONFIG_NONE) {
             continue;
         }
         top = mu_config_outermost(config, one->primitive);
-        if (config->resources[top].kind != MU_RESOURCE_CLONE) {
+        if (config->resources[top].kind != MU_RESOURCE_CLONE &&
+            config->resources[top].kind != MU_RESOURCE_BUNDLE) {
             scene->node[top] = one->node;
         }
     }

@@ -45,12 +45,13 @@ intention_add(const struct run *run)
     return snapshot;
 }
 
-/* Fence devices are no services: the scheduler moves them without any downtime. */
+/* Fence devices and connections are no services: they move without any downtime. */
 static bool
 is_disturbance(const struct mu_config *config, const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE && action->primitive != MU_PLAN_NONE &&
            config->resources[action->primitive].agent_class != MU_AGENT_FENCE &&
+           config->resources[action->primitive].remote_node == MU_CONFIG_NONE &&
            (action->task == MU_TASK_START || action->task == MU_TASK_STOP ||
             action->task == MU_TASK_PROMOTE || action->task == MU_TASK_DEMOTE ||
             action->task == MU_TASK_MIGRATE_TO);

@@ -64,7 +64,8 @@ mu_fenceable_explain(const struct mu_fenceable *means, uint32_t node, const char
                      const char *broken_text, struct mu_arena *arena)
 {
     const struct mu_fenceable devices = {.snapshot = means->snapshot};
-    bool is_covered = means->leases && means->leases->nodes[node].is_covered;
+    bool is_covered = means->leases && (means->leases->nodes[node].is_covered ||
+                                        means->snapshot->status->nodes[node].is_remote);
     const char *lease_fault = is_covered ? mu_leases_explain(means->leases, node, arena) : NULL;
     struct mu_fenceable known = *means;
     const char *cause;

@@ -83,6 +83,26 @@ mu_finding_add(struct mu_findings *findings, enum mu_risk risk,
                             .remedy = remedy};
 }
 
+/* Without self-fencing, the validation of the configuration reports the missing device. */
+static void
+judge_remote_fencing(const struct mu_finding_view *view, uint32_t index,
+                     struct mu_findings *findings)
+{
+    const struct mu_status_node *node = &view->snapshot->status->nodes[index];
+    const struct mu_config_node *entry = mu_config_find_node(view->snapshot->config, node->name);
+    const struct mu_fenceable means = {.snapshot = view->snapshot, .leases = view->leases};
+
+    if (view->leases && entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+        node->remote_state == MU_REMOTE_STATE_ONLINE &&
+        !mu_fenceable_test(&means, index, findings->arena)) {
+        mu_finding_add(findings, MU_RISK_HIGH, node->name,
+                       "give the node a watchdog or a fence device; for the cause, run: muster "
+                       "fence check",
+                       "the remote node is not armed, and no fence device can fence it: if the "
+                       "node fails, its resources are not recovered");
+    }
+}
+
 static void
 judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
 {
@@ -104,8 +124,12 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
         const char *node = status->nodes[n].name;
         enum mu_device_cover cover;
 
+        if (status->nodes[n].is_remote) {
+            judge_remote_fencing(view, n, findings);
+            continue;
+        }
         /* See finding_lease.c for the nodes that self-fencing covers. */
-        if (status->nodes[n].is_remote || (view->leases && view->leases->nodes[n].is_covered) ||
+        if ((view->leases && view->leases->nodes[n].is_covered) ||
             mu_fenceable_test(&means, n, findings->arena)) {
             continue;
         }
@@ -220,7 +244,8 @@ judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
     for (uint32_t i = 0; i < audit->events_count; i++) {
         const struct mu_audit_outcome *outcome;
 
-        if (audit->events[i].kind != MU_AUDIT_NODE) {
+        if (audit->events[i].kind != MU_AUDIT_NODE ||
+            (audit->remotes.is_tried[audit->events[i].first] && !audit->remotes.has_pairs)) {
             continue;
         }
         outcome = mu_audit_run(findings->arena, audit, audit->events[i]);
@@ -507,7 +532,13 @@ mu_finding_sort(struct mu_findings *findings)
 static void
 judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
 {
-    if (machine->is_unclean) {
+    if (machine->is_remote && !machine->has_answered) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                       machine->is_member ? "run \"journalctl -u muster-remoted\" on the node"
+                                          : "muster status",
+                       "the remote node was not checked: it %s",
+                       machine->is_member ? "did not respond in time" : "is not connected");
+    } else if (machine->is_unclean) {
         mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, "muster status",
                        "the node is unclean: it is not a cluster member until it has been fenced "
                        "and has rejoined");
@@ -523,40 +554,44 @@ judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
     }
 }
 
-/* What plain locations say of a primitive and of what it is in. */
-static bool
-may_run_on(const struct mu_config *config, uint32_t primitive, const char *node)
+/* Returns the node with its attributes, for rules. */
+static const struct mu_status_node *
+node_find(const struct mu_snapshot *snapshot, const struct mu_machine *machine)
 {
-    bool is_named = false;
-
-    for (uint32_t at = primitive; at != MU_CONFIG_NONE;
-         at = config->resources[at].parent) {
-        for (uint32_t i = 0; i < config->locations_count; i++) {
-            const struct mu_config_location *location = &config->locations[i];
-
-            if (location->resource != at || !location->node ||
-                mu_text_casecmp(location->node, node) != 0) {
-                continue;
-            }
-            if (location->score <= -MU_SCORE_INFINITY) {
-                return false;
-            }
-            is_named |= location->score >= 0;
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        if (mu_text_casecmp(snapshot->status->nodes[i].name, machine->node) == 0) {
+            return &snapshot->status->nodes[i];
         }
     }
-    return is_named || config->options.symmetric_cluster;
+    return NULL;
+}
+
+/* What location constraints say of a primitive and of what it is in. */
+static bool
+may_run_on(const struct mu_snapshot *snapshot, uint32_t primitive,
+           const struct mu_status_node *node)
+{
+    const struct mu_params_context context = {.config = snapshot->config,
+                                              .resource = primitive,
+                                              .node = node,
+                                              .now_ms = snapshot->now_ms};
+
+    return !mu_device_is_banned(&context) &&
+           (snapshot->config->options.symmetric_cluster || mu_device_is_opted_in(&context));
 }
 
 static void
-judge_agents(const struct mu_config *config, const struct mu_machine *machine,
+judge_agents(const struct mu_snapshot *snapshot, const struct mu_machine *machine,
              struct mu_findings *findings)
 {
+    const struct mu_config *config = snapshot->config;
+    const struct mu_status_node *node = node_find(snapshot, machine);
+
     for (uint32_t i = 0; i < machine->agents_count; i++) {
         const struct mu_machine_agent *agent = &machine->agents[i];
         uint32_t primitive = mu_config_find_resource(config, agent->resource);
 
-        if (primitive == MU_CONFIG_NONE ||
-            !may_run_on(config, primitive, machine->node)) {
+        if (primitive == MU_CONFIG_NONE || !may_run_on(snapshot, primitive, node)) {
             continue;
         }
         mu_finding_add(
@@ -640,12 +675,13 @@ judge_services(const struct mu_finding_view *view,
                const struct mu_machine *machine, struct mu_findings *findings)
 {
     const struct mu_config *config = view->snapshot->config;
+    const struct mu_status_node *node = node_find(view->snapshot, machine);
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         enum mu_agent_class class = config->resources[i].agent_class;
 
         if ((class == MU_AGENT_SYSTEMD || class == MU_AGENT_SERVICE) &&
-            may_run_on(config, i, machine->node)) {
+            may_run_on(view->snapshot, i, node)) {
             judge_service(view, machine, i, findings);
         }
     }
@@ -936,7 +972,8 @@ judge_addresses(const struct mu_finding_view *view,
             const char *address = machines[i].addresses[k];
 
             judge_managed_address(view, &machines[i], address, findings);
-            for (uint32_t m = 0; m < i; m++) {
+            /* Workers often share the address of a local bridge. */
+            for (uint32_t m = 0; m < i && !machines[m].is_remote; m++) {
                 for (uint32_t n = 0; n < machines[m].addresses_count; n++) {
                     if (strcmp(machines[m].addresses[n], address) == 0) {
                         mu_finding_add(findings, MU_RISK_HIGH, machines[i].node,
@@ -957,6 +994,11 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
                           const struct mu_machine *machines, uint32_t count,
                           struct mu_findings *findings)
 {
+    uint32_t members = 0;
+
+    while (members < count && !machines[members].is_remote) {
+        members++;
+    }
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_machine *machine = &machines[i];
 
@@ -964,13 +1006,13 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         if (!machine->has_answered) {
             continue;
         }
-        judge_agents(view->snapshot->config, machine, findings);
+        judge_agents(view->snapshot, machine, findings);
         judge_services(view, machine, findings);
-        judge_quorum_device(machine, count, findings);
+        judge_quorum_device(machine, members, findings);
         judge_alerts(machine, findings);
         judge_clock(machine, findings);
         judge_disks(machine, findings);
-        if (machine->hostname &&
+        if (machine->hostname && !machine->is_remote &&
             strcmp(machine->hostname, machine->node) != 0) {
             mu_finding_add(findings, MU_RISK_LOW, machine->node,
                            "use hostnamectl to set the host name to the node's "
@@ -991,10 +1033,10 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         }
     }
     judge_versions(machines, count, findings);
-    judge_pace(machines, count, findings);
-    judge_links(machines, count, findings);
+    judge_pace(machines, members, findings);
+    judge_links(machines, members, findings);
     judge_addresses(view, machines, count, findings);
     if (view->leases) {
-        mu_finding_lease_check_machines(view->leases, machines, count, findings);
+        mu_finding_lease_check_machines(view->leases, machines, members, findings);
     }
 }

@@ -78,6 +78,7 @@ struct mu_machine {
     const char *node;    /* Name in the cluster. */
     bool is_member;      /* It takes part now. */
     bool is_unclean;     /* It must be fenced. */
+    bool is_remote;      /* In a list of machines, these come last. */
     bool has_answered;   /* Else the rest is empty. */
     const char *version; /* Of musterd. */
     const char *hostname;

@@ -10,6 +10,7 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "model/status_edit.h"
+#include "sched/history.h"
 #include "sched/intent.h"
 
 static struct mu_snapshot *
@@ -28,6 +29,44 @@ copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
     return next;
 }
 
+static bool
+is_idle(const struct mu_status_node *node)
+{
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        int32_t start;
+        int32_t stop;
+
+        mu_history_active_range(&node->resources[i], &start, &stop);
+        if (start > stop) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The remote node 'gone' of 'next' does not answer any more: no member has its connection. */
+static void
+connection_drop(struct mu_arena *arena, struct mu_snapshot *next, struct mu_status_node *gone)
+{
+    const struct mu_config_node *config = mu_config_find_node(next->config, gone->name);
+
+    /* A guest is back as soon as its container has been restarted. */
+    gone->is_reconnect_delayed = !config || config->container == MU_CONFIG_NONE;
+    for (uint32_t i = 0; i < next->status->nodes_count; i++) {
+        struct mu_status_node *member = &next->status->nodes[i];
+        const struct mu_status_resource *known =
+            member->is_remote ? NULL : mu_history_find(member, gone->name);
+        struct mu_status_resource *resources;
+
+        if (known) {
+            resources = mu_arena_copy(arena, member->resources,
+                                      member->resources_count * sizeof(*resources));
+            resources[known - member->resources].ops_count = 0;
+            member->resources = resources;
+        }
+    }
+}
+
 struct mu_snapshot *
 mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     uint32_t node)
@@ -37,13 +76,26 @@ mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     lost->is_seen = true;
     lost->is_member = false;
+    if (lost->is_remote) {
+        bool is_guest = lost->config_node != MU_CONFIG_NONE &&
+                        next->config->nodes[lost->config_node].container != MU_CONFIG_NONE;
+
+        lost->remote_state = MU_REMOTE_STATE_UNCLEAN;
+        if (!is_guest && (!next->config->options.fencing_enabled || is_idle(lost))) {
+            lost->remote_state = MU_REMOTE_STATE_DOWN;
+            lost->resources_count = 0;
+        }
+        connection_drop(arena, next, lost);
+        return next;
+    }
     lost->is_process_up = false;
     lost->join = MU_JOIN_DOWN;
     lost->expected = MU_EXPECTED_MEMBER;
     if (snapshot->coordinator == node) {
         next->coordinator = MU_CONFIG_NONE;
         for (uint32_t i = next->status->nodes_count; i > 0; i--) {
-            if (next->status->nodes[i - 1].join == MU_JOIN_MEMBER) {
+            if (next->status->nodes[i - 1].join == MU_JOIN_MEMBER &&
+                !next->status->nodes[i - 1].is_remote) {
                 next->coordinator = i - 1;
             }
         }
@@ -60,6 +112,10 @@ mu_inject_node_joined(struct mu_arena *arena,
 
     joined->is_seen = true;
     joined->is_member = true;
+    if (joined->is_remote) {
+        joined->remote_state = MU_REMOTE_STATE_ONLINE;
+        joined->is_reconnect_delayed = false;
+    }
     joined->is_process_up = true;
     joined->join = MU_JOIN_MEMBER;
     joined->expected = MU_EXPECTED_MEMBER;
@@ -159,6 +215,10 @@ mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     mu_status_end_node(down);
     down->resources_count = 0;
+    if (down->is_remote) {
+        down->remote_state = MU_REMOTE_STATE_DOWN;
+        connection_drop(arena, next, down);
+    }
     return next;
 }
 

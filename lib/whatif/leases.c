@@ -150,6 +150,11 @@ node_read(struct mu_arena *arena, const struct mu_snapshot *snapshot, const stru
                                     .voter = mu_votes_find(votes, node->name),
                                     .is_member = node->is_member && node->join == MU_JOIN_MEMBER};
 
+    if (node->is_remote) {
+        /* It has no guard and no vote: its connection host grants its lease. */
+        return (struct mu_leases_node){.status = mu_lease_read_status(&(struct mu_status_node){0}),
+                                       .voter = MU_CONFIG_NONE};
+    }
     result.voter = result.voter < MU_MEMBERS_COUNT_MAX ? result.voter : MU_CONFIG_NONE;
     result.is_covered = result.voter != MU_CONFIG_NONE && mu_lease_covers(arena, &context);
     result.is_voting = node->is_member || node->expected == MU_EXPECTED_DOWN;
@@ -308,12 +313,29 @@ arming_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *a
     return mu_guard_has_third_voter(leases->terms) ? NULL : MU_LEASES_NO_THIRD_VOTER;
 }
 
+static const char *
+remote_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+{
+    const struct mu_snapshot *snapshot = leases->snapshot;
+    const struct mu_params_context context = {.config = snapshot->config,
+                                              .node = &snapshot->status->nodes[node],
+                                              .now_ms = snapshot->now_ms};
+
+    if (!mu_lease_covers(arena, &context)) {
+        return "self-fencing does not apply to it";
+    }
+    return context.node->is_armed || leases->is_assumed ? NULL : "it is not armed";
+}
+
 const char *
 mu_leases_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
 {
     const char *fault = leases->nodes[node].is_covered ? arming_explain(leases, node, arena)
                                                        : "self-fencing does not apply to it";
 
+    if (leases->snapshot->status->nodes[node].is_remote) {
+        return remote_explain(leases, node, arena);
+    }
     if (leases->nodes[node].is_covered && leases->nodes[node].is_left_to_sbd) {
         return NULL;
     }

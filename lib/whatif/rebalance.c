@@ -100,7 +100,8 @@ mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         if (place->node == MU_PLAN_NONE || place->primitive == MU_PLAN_NONE ||
             place->role < MU_ROLE_STARTED || place->is_failed ||
             !is_well(plan, place->node) ||
-            config->resources[place->primitive].agent_class == MU_AGENT_FENCE) {
+            config->resources[place->primitive].agent_class == MU_AGENT_FENCE ||
+            config->resources[place->primitive].remote_node != MU_CONFIG_NONE) {
             continue;
         }
         shift.to = next_of(plan, place);

@@ -43,6 +43,9 @@ service_fault(struct mu_arena *arena, const struct mu_audit *audit)
         mu_wanted_roles(arena, audit->snapshot, audit->plan);
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (config->resources[i].remote_node != MU_CONFIG_NONE) {
+            continue; /* A remote node that is down is a node less, not a service. */
+        }
         if (roles[i] > MU_ROLE_STOPPED && audit->tally.running[i] == 0) {
             return mu_text_make(arena, "%s is already down",
                                 config->resources[i].id);
@@ -90,7 +93,7 @@ tolerates_pairs(struct search *search)
             count++;
         }
     }
-    return count > 0;
+    return count > 0 && mu_audit_has_all_pairs(search->audit);
 }
 
 /* Advances 'picks', ascending numbers below 'end', to the next set. */
@@ -211,6 +214,11 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
                              verdict->tolerates,
                              verdict->tolerates == 1 ? "" : "s",
                              proviso_of(audit));
+    if (!cause && audit->remotes.skipped > 0) {
+        verdict->text = mu_text_make(arena, "%s (simulated for %u of %u busy remote nodes)",
+                                     verdict->text, audit->remotes.tried,
+                                     audit->remotes.tried + audit->remotes.skipped);
+    }
     return verdict;
 }
 

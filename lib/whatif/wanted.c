@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/params.h"
 
@@ -197,9 +198,12 @@ tickets_follow(struct wanted *wanted)
 static enum mu_role
 configured_role(const struct wanted *wanted, uint32_t primitive)
 {
+    /* In a bundle that is the implied clone, or for a container the bundle itself. */
     const struct mu_params_context clone = {
         .config = wanted->config,
-        .resource = mu_config_outermost(wanted->config, primitive),
+        .resource = mu_config_bundle_of(wanted->config, primitive) != MU_CONFIG_NONE
+                        ? wanted->config->resources[primitive].parent
+                        : mu_config_outermost(wanted->config, primitive),
         .now_ms = wanted->snapshot->now_ms};
     const struct mu_config_resource *outer =
         &wanted->config->resources[clone.resource];

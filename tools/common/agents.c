@@ -10,9 +10,11 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/config.h"
 #include "model/lease_agent.h"
 #include "tools/common/agent_cache.h"
 #include "tools/common/capture.h"
+#include "tools/common/remote_agent.h"
 
 #define FENCE_DIR  "/usr/sbin"
 #define FENCE_HEAD "fence_"
@@ -118,6 +120,7 @@ mu_agents_providers(struct mu_arena *arena)
     struct names names = {0};
 
     scan(arena, ocf_folder(arena, ""), take_folder, &names);
+    *mu_vec_add(arena, &names.items) = "pacemaker"; /* "remote" is built in. */
     return finish(&names);
 }
 
@@ -163,6 +166,9 @@ mu_agents_types(struct mu_arena *arena, const char *class_name,
                 scan(arena, ocf_folder(arena, all.names[i]), take_program,
                      &names);
             }
+        }
+        if (!provider || strcmp(provider, "pacemaker") == 0) {
+            *mu_vec_add(arena, &names.items) = "remote";
         }
     } else if (strcmp(class_name, "stonith") == 0) {
         scan(arena, FENCE_DIR, take_fence, &names);
@@ -270,7 +276,8 @@ mu_agents_providers_of(struct mu_arena *arena, const char *type)
     struct names names = {0};
 
     for (size_t i = 0; i < all.count && is_plain(type); i++) {
-        if (take_program(ocf_folder(arena, all.names[i]), type)) {
+        if (mu_config_is_connection(all.names[i], type) ||
+            take_program(ocf_folder(arena, all.names[i]), type)) {
             *mu_vec_add(arena, &names.items) = all.names[i];
         }
     }
@@ -341,6 +348,8 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
 
     *ret_xml = strcmp(name->class_name, "stonith") == 0
                    ? mu_lease_agent_describe(arena, name->type)
+               : mu_config_is_connection(name->provider, name->type)
+                   ? mu_arena_strdup(arena, mu_remote_agent_metadata)
                    : NULL;
     if (*ret_xml) {
         *ret_size = strlen(*ret_xml);

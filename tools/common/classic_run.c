@@ -188,21 +188,18 @@ mu_classic_run_make(struct mu_arena *arena, struct mu_classic_origin *origin,
 {
     struct mu_snapshot *snapshot = NULL;
     struct mu_doc *doc = NULL;
-    struct mu_text_buffer text;
+    struct mu_status *status;
     int error = mu_read_cib(arena, origin->xml, origin->now_ms, MU_CONFIG_LENIENT,
                             &snapshot, err);
 
     error = error ? error : mu_doc_parse(origin->xml, &doc, err);
-    if (!error && mu_classic_remote_expand(arena, snapshot->config, doc)) {
-        mu_text_buffer_init(&text, arena);
-        mu_doc_write_line(mu_doc_root(doc), &text);
-        error = mu_read_cib(arena,
-                            (struct mu_span){(const unsigned char *)text.data, text.length},
-                            origin->now_ms, MU_CONFIG_LENIENT, &snapshot, err);
-    }
     if (!error) {
         /* What has expired by now has, whenever the file was written. */
         snapshot->now_ms = origin->now_ms;
+        /* Pacemaker has no pause: such nodes are shown as unclean. */
+        status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
+        status->is_remote_fencing_paused = false;
+        snapshot->status = status;
         origin_read(arena, mu_doc_root(doc), origin);
         mu_classic_make(classic, arena, snapshot, doc, origin);
     }

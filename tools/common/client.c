@@ -11,6 +11,7 @@
 #include "model/ringconf.h"
 #include "tools/common/error.h"
 #include "tools/common/field.h"
+#include "tools/common/local_daemon.h"
 
 enum {
     TIMEOUT_MS = 30000,
@@ -65,13 +66,17 @@ int
 mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
 {
     struct mu_errbuf err = {0};
+    bool is_absent;
     int error;
 
     if (mu_client_refuse_file(tool)) {
         return MU_TOOL_FAILED;
     }
     error = mu_connection_open(NULL, TIMEOUT_MS, ret_ipc, &err);
-    if ((error == -ENOENT || error == -ECONNREFUSED) && is_alone(tool)) {
+    is_absent = error == -ENOENT || error == -ECONNREFUSED;
+    if (is_absent && !getenv("MUSTER_SOCKET") && mu_local_daemon_is_remote()) {
+        mu_errbuf_set(&err, "%s", mu_local_daemon_explain_absence());
+    } else if (is_absent && is_alone(tool)) {
         mu_errbuf_set(&err, "musterd is not running, and corosync.conf lists "
                             "no other nodes; run \"muster cluster init\" to "
                             "create a cluster, \"muster cluster join\" to join "

@@ -68,7 +68,9 @@ mu_forecast_place(const struct mu_forecast *foresee, const char *id,
 
     for (uint32_t i = 0; i < count; i++) {
         if (is_active(foresee, &all[i]) && is_of(foresee, &all[i], id)) {
-            return foresee->snapshot->status->nodes[all[i].node].name;
+            return foresee->snapshot->status
+                ->nodes[mu_intent_host(foresee->snapshot, all, count, &all[i])]
+                .name;
         }
     }
     return NULL;
@@ -86,16 +88,15 @@ mu_forecast_is_at(const struct mu_forecast *foresee, const char *id,
     bool is_elsewhere = false;
 
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t top = all[i].primitive;
+        uint32_t host;
 
         if (!is_active(foresee, &all[i]) || !is_of(foresee, &all[i], id)) {
             continue;
         }
-        top = mu_config_outermost(config, top);
-        if (strcmp(foresee->snapshot->status->nodes[all[i].node].name, node) ==
-            0) {
+        host = mu_intent_host(foresee->snapshot, all, count, &all[i]);
+        if (strcmp(foresee->snapshot->status->nodes[host].name, node) == 0) {
             is_there = true;
-        } else if (config->resources[top].kind != MU_RESOURCE_CLONE) {
+        } else if (!mu_intent_has_copies(config, all[i].primitive)) {
             is_elsewhere = true;
         }
     }

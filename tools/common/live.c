@@ -69,6 +69,9 @@ mu_live_has_place(const char *names, const char *name)
 const char *
 mu_live_places(struct mu_tool *tool, const json_t *status, const char *id)
 {
+    /* A bundle is on the hosts of its replicas, not on the nodes inside them. */
+    const char *kind =
+        mu_field_is(mu_live_resource(status, id), "kind", "bundle") ? "replica" : "primitive";
     struct mu_text_buffer text;
     const json_t *one;
     size_t i;
@@ -80,8 +83,7 @@ mu_live_places(struct mu_tool *tool, const json_t *status, const char *id)
         const json_t *node;
         size_t k;
 
-        if (!mu_field_is(one, "kind", "primitive") ||
-            !mu_live_is_below(status, one, id)) {
+        if (!mu_field_is(one, "kind", kind) || !mu_live_is_below(status, one, id)) {
             continue;
         }
         json_array_foreach(json_object_get(one, "nodes"), k, node)

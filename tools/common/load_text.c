@@ -22,16 +22,21 @@ struct share {
 void
 mu_load_text_attach(json_t *status, const json_t *answer)
 {
+    json_t *by_name = json_object();
     json_t *node;
     size_t i;
 
+    json_array_foreach(json_object_get(answer, "nodes"), i, node)
+    {
+        (void)json_object_set(by_name, mu_field_text(node, "node"), node);
+    }
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
-        const json_t *load =
-            mu_field_find(json_object_get(answer, "nodes"), "node", mu_field_text(node, "name"));
+        json_t *load = json_object_get(by_name, mu_field_text(node, "name"));
 
-        (void)json_object_set_new(node, "load", load ? json_deep_copy(load) : json_null());
+        (void)json_object_set_new(node, "load", load ? json_incref(load) : json_null());
     }
+    json_decref(by_name);
 }
 
 static const char *

@@ -6,18 +6,32 @@
 
 #include "tools/common/client.h"
 #include "tools/common/field.h"
+#include "tools/common/status_fold.h"
 
 enum {
     ANSWERS_MS = 5000,
     DEVICES_MS = 60000, /* Fence devices are slow, and asked one by one. */
 };
 
-/* One entry for each node; '*ret_members' are to answer. */
+/* Remote nodes answer the query for host information and queries that name them, and are targets
+ * of fence devices. */
+static bool
+is_concerned(const json_t *node, const struct mu_node_query *query)
+{
+    if (!query || query->type == MU_NODE_QUERY_HOST_INFO) {
+        return !mu_field_is(node, "kind", "bundle");
+    }
+    return query->type == MU_NODE_QUERY_FENCING ? mu_field_is(node, "kind", "remote")
+                                                : mu_field_is(node, "name", query->node);
+}
+
+/* One entry for each node, members first; '*ret_members' are to answer. */
 static int
-nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
-          uint32_t *ret_members)
+nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_query *query,
+          json_t *machines, uint32_t *ret_members)
 {
     struct mu_client_answer answer = {0};
+    json_t *remotes = json_array();
     const json_t *node;
     size_t i;
     int code = mu_client_ask_on(
@@ -27,15 +41,19 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
     {
         const char *name = mu_field_text(node, "name");
         bool is_member = mu_field_is_true(node, "member");
+        bool is_remote = mu_status_fold_is_remote(node);
 
-        if (name) {
+        if (name && (!is_remote || is_concerned(node, query))) {
             (void)json_array_append_new(
-                machines, json_pack("{s:s, s:b, s:b, s:n}", "node", name, "member",
-                                    is_member ? 1 : 0, "unclean",
-                                    mu_field_is(node, "state", "unclean") ? 1 : 0, "facts"));
-            *ret_members += is_member ? 1 : 0;
+                is_remote ? remotes : machines,
+                json_pack("{s:s, s:b, s:b, s:b, s:n}", "node", name, "member", is_member, "remote",
+                          is_remote, "unclean", mu_field_is(node, "state", "unclean"), "facts"));
+            *ret_members +=
+                is_member && !(is_remote && query && query->type == MU_NODE_QUERY_FENCING);
         }
     }
+    (void)json_array_extend(machines, remotes);
+    json_decref(remotes);
     json_decref(answer.result);
     return code;
 }
@@ -112,7 +130,7 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
     struct mu_client_answer answer = {0};
     json_t *machines = json_array();
     uint32_t members = 0;
-    int code = nodes_ask(tool, ipc, machines, &members);
+    int code = nodes_ask(tool, ipc, query, machines, &members);
 
     if (!code) {
         code = mu_client_ask_on(tool, ipc, mu_machines_request(tool, query),

@@ -9,6 +9,7 @@
 #include "tools/common/metric.h"
 #include "tools/common/metrics_job.h"
 #include "tools/common/muster_status.h"
+#include "tools/common/status_fold.h"
 
 void
 mu_metrics_live_add_value(struct mu_text_buffer *text, const char *value)
@@ -206,6 +207,52 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
     }
 }
 
+static void
+add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
+{
+    static const char *const states[] = {"online",  "standby", "maintenance",
+                                         "pending", "unclean", "offline"};
+    const json_t *nodes = json_object_get(status, "nodes");
+    unsigned counts[sizeof(states) / sizeof(states[0])] = {0};
+    json_t *hosts = json_object();
+    bool has_any = false;
+    const json_t *node;
+    const char *name;
+    json_t *count;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        const char *host = mu_field_text(node, "connection_host");
+
+        if (host) {
+            (void)json_object_set_new(hosts, host, json_integer(mu_field_number(hosts, host) + 1));
+        }
+        for (size_t k = 0; k < sizeof(states) / sizeof(states[0]); k++) {
+            counts[k] += mu_status_fold_is_remote(node) && mu_field_is(node, "state", states[k]);
+        }
+        has_any |= mu_status_fold_is_remote(node);
+    }
+    if (has_any) {
+        mu_metric_head(text, "muster_remote_nodes", "gauge",
+                       "Number of remote, guest and bundle nodes in each state");
+        for (size_t k = 0; k < sizeof(states) / sizeof(states[0]); k++) {
+            mu_metric_sample(text, "muster_remote_nodes", "state", states[k], counts[k]);
+        }
+        mu_metric_head(text, "muster_remote_connections", "gauge",
+                       "Number of connections that a member holds");
+        json_object_foreach(hosts, name, count)
+        {
+            mu_metric_sample(text, "muster_remote_connections", "node", name,
+                             json_integer_value(count));
+        }
+        add_gauge(text, "muster_remote_fencing_paused",
+                  "Whether the fencing of remote nodes is paused because many are unreachable",
+                  mu_field_is_true(json_object_get(status, "cluster"), "remote_fencing_paused"));
+    }
+    json_decref(hosts);
+}
+
 void
 mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
 {
@@ -228,6 +275,7 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
                   mu_field_is_true(device, "voting"));
     }
     add_self_fencing(status, text);
+    add_remote_nodes(status, text);
     add_resources(status, text);
     add_down(status, text);
     add_overrides(status, text);

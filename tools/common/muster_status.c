@@ -3,16 +3,19 @@
 
 #include <string.h>
 
+#include "base/index.h"
 #include "base/time.h"
 #include "base/vec.h"
 #include "tools/common/field.h"
 #include "tools/common/load_text.h"
 #include "tools/common/override_text.h"
 #include "tools/common/self_fencing_text.h"
+#include "tools/common/status_fold.h"
 #include "tools/common/table.h"
 
 enum {
     NODES_SHOWN_MAX = 4,    /* More are counted. */
+    REPLICAS_SHOWN_MAX = 6, /* Of a healthy bundle with more, none is listed. */
     SUBJECTS_NAMED_MAX = 4, /* Likewise, of those that share a problem. */
     ROWS_UNFOLDED_MAX = 14, /* More healthy resources are folded by node. */
     FENCING_NEWS_MS = 86400000, /* So long a node that is back shows it. */
@@ -34,7 +37,12 @@ struct item {
 };
 
 struct page {
-    const json_t *status;
+    const json_t *whole;  /* As the daemon has sent it. */
+    const json_t *status; /* The same, or shortened; see status_fold.h. */
+    size_t *next_same;    /* By problem: the next that is told with it, or 0. */
+    bool *is_repeated;    /* By problem: it is told with an earlier one. */
+    size_t problems_count; /* Problems that are not repeated. */
+    struct mu_index told;  /* Subjects of errors and warnings. */
     const struct mu_muster_status_view *view;
     struct mu_text_buffer *text;
     int64_t now_ms;
@@ -47,6 +55,7 @@ struct tally { /* Primitives below an item. */
     unsigned promoted;
     unsigned healthy;
     unsigned unknown; /* On an unclean node; neither active nor promoted. */
+    bool has_partial; /* A replica has both active and stopped parts. */
     int64_t since_ms; /* Newest change; 0 unknown. */
     MU_VEC(const char *) nodes;
     MU_VEC(const char *) promoted_nodes;
@@ -76,57 +85,58 @@ time_of(const json_t *object, const char *name)
     return text && mu_time_parse(text, &when_ms) == 0 ? when_ms : 0;
 }
 
-static bool
-is_equal(const json_t *a, const json_t *b, const char *name)
+/* Problems have the same key if they differ in their node only, or, where neither names a node,
+ * in what they are about only: what comes next is told of the first. */
+static const char *
+problem_key(const json_t *problem, struct mu_arena *arena)
 {
-    const char *text_a = mu_field_text(a, name);
-    const char *text_b = mu_field_text(b, name);
+    static const char *const fields[] = {"severity", "text", "clear", "what", "next"};
+    size_t count = mu_field_text(problem, "node") ? 5 : 3;
+    struct mu_text_buffer key;
 
-    return (!text_a && !text_b) ||
-           (text_a && text_b && strcmp(text_a, text_b) == 0);
-}
+    mu_text_buffer_init(&key, arena);
+    for (size_t i = 0; i < count; i++) {
+        const char *text = mu_field_text(problem, fields[i]);
 
-/* Tells whether two problems differ in their node only, or, where neither names
- * a node, in what they are about only: what comes next is told of the first. */
-static bool
-is_same(const json_t *problem, const json_t *other)
-{
-    bool has_node = mu_field_text(problem, "node") != NULL;
-
-    if (has_node != (mu_field_text(other, "node") != NULL) ||
-        (has_node && !is_equal(problem, other, "what"))) {
-        return false;
+        mu_text_buffer_add(&key, "%s\n", text ? text : "");
     }
-    return is_equal(problem, other, "severity") &&
-           is_equal(problem, other, "text") &&
-           (!has_node || is_equal(problem, other, "next")) &&
-           is_equal(problem, other, "clear");
+    return key.data;
 }
 
-/* The first problem that is told together with this one. */
-static size_t
-first_same(const json_t *problems, size_t index)
+static void
+read_problems(struct page *page)
 {
-    const json_t *problem = json_array_get(problems, index);
+    const json_t *problems = json_object_get(page->status, "problems");
+    struct mu_arena *arena = page->text->arena;
+    size_t *last = mu_arena_new(arena, size_t, json_array_size(problems) + 1);
+    struct mu_index firsts;
+    const json_t *one;
+    size_t i;
 
-    for (size_t i = 0; i < index; i++) {
-        if (is_same(problem, json_array_get(problems, i))) {
-            return i;
+    page->next_same = mu_arena_new(arena, size_t, json_array_size(problems) + 1);
+    page->is_repeated = mu_arena_new(arena, bool, json_array_size(problems) + 1);
+    mu_index_init(&firsts, arena);
+    json_array_foreach(problems, i, one)
+    {
+        const char *key = problem_key(one, arena);
+        size_t first;
+
+        page->is_repeated[i] = !mu_index_add(&firsts, key, (uint32_t)i);
+        first = mu_index_find(&firsts, key);
+        if (page->is_repeated[i]) {
+            page->next_same[last[first]] = i;
+        }
+        last[first] = i;
+        page->problems_count += !page->is_repeated[i];
+    }
+    mu_index_init(&page->told, arena);
+    json_array_foreach(json_object_get(page->whole, "problems"), i, one)
+    {
+        if (mu_field_text(one, "what") && mu_field_text(one, "severity") &&
+            !mu_field_is(one, "severity", "notice")) {
+            (void)mu_index_add(&page->told, mu_field_text(one, "what"), 0);
         }
     }
-    return index;
-}
-
-/* How many problems are told, each with all that have it. */
-static size_t
-problems_count(const json_t *problems)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < json_array_size(problems); i++) {
-        count += first_same(problems, i) == i ? 1 : 0;
-    }
-    return count;
 }
 
 static const char *
@@ -168,9 +178,9 @@ write_header(const struct page *page)
     const char *name = mu_field_text(cluster, "name");
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *revision = mu_field_text(cluster, "revision");
-    size_t problems = problems_count(json_object_get(page->status, "problems"));
+    size_t problems = page->problems_count;
     int health =
-        mu_muster_status_is_at_risk(page->status) ? 3 : mu_muster_status_exit(page->status);
+        mu_muster_status_is_at_risk(page->whole) ? 3 : mu_muster_status_exit(page->status);
     struct mu_arena *arena = page->text->arena;
     const char *device = mu_muster_status_device(page->status, arena);
     unsigned column;
@@ -181,9 +191,12 @@ write_header(const struct page *page)
                                 words[health].word),
                    page->text);
     column = 12 + mu_table_length(name) + (unsigned)strlen(words[health].word);
+    if (mu_field_is_true(cluster, "remote_fencing_paused")) {
+        add_piece(page, &column, "FENCING PAUSED");
+    }
     add_piece(page, &column,
               mu_text_make(arena, "%s, %s",
-                           mu_muster_status_nodes(page->status, "up", arena),
+                           mu_muster_status_nodes(page->whole, "up", arena),
                            mu_muster_status_quorum(page->status, "NO QUORUM", arena)));
     if (coordinator) {
         add_piece(page, &column,
@@ -216,7 +229,7 @@ static void
 write_self_fencing(const struct page *page)
 {
     static const char label[] = "  self-fencing: ";
-    const char *summary = mu_self_fencing_text_summarize(page->status, page->text->arena);
+    const char *summary = mu_self_fencing_text_summarize(page->whole, page->text->arena);
 
     if (summary) {
         mu_text_buffer_add(page->text, "%s", label);
@@ -239,12 +252,9 @@ subject_of(const struct page *page, const json_t *problems, size_t index)
     mu_text_buffer_init(&subject, page->text->arena);
     mu_text_buffer_add(&subject, "%s%s%s", what ? what : "cluster",
                        node ? " on " : "", node ? node : "");
-    for (size_t i = index + 1; i < json_array_size(problems); i++) {
+    for (size_t i = page->next_same[index]; i != 0; i = page->next_same[i]) {
         const json_t *other = json_array_get(problems, i);
 
-        if (!is_same(problem, other)) {
-            continue;
-        }
         if (node || named < SUBJECTS_NAMED_MAX || page->view->is_full) {
             mu_text_buffer_add(&subject, ", %s",
                                mu_field_text(other, node ? "node" : "what"));
@@ -335,7 +345,7 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
     bool is_mild = severity && strcmp(severity, "error") != 0;
     const char *subject;
 
-    if (first_same(problems, index) != index) {
+    if (page->is_repeated[index]) {
         return;
     }
     subject = subject_of(page, problems, index);
@@ -345,8 +355,15 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
         mu_text_make(text->arena, "%s %s",
                      is_mild ? "!" : symbol(page, "✗", "x"), subject),
         text);
-    mu_text_buffer_append(text, "   ", 3);
-    write_steps(page, sentence ? sentence : "", 4 + mu_table_length(subject) + 3, 6);
+    if (mu_field_text(problem, "example")) {
+        mu_text_buffer_add(text, "   %lld similar problems, such as\n      ",
+                           (long long)mu_field_number(problem, "folded"));
+        write_steps(page, mu_text_make(text->arena, "%s: %s", mu_field_text(problem, "example"),
+                                       sentence ? sentence : ""), 6, 6);
+    } else {
+        mu_text_buffer_append(text, "   ", 3);
+        write_steps(page, sentence ? sentence : "", 4 + mu_table_length(subject) + 3, 6);
+    }
     if (mu_field_text(problem, "next")) {
         mu_text_buffer_append(text, "      next: ", 12);
         write_steps(page, mu_field_text(problem, "next"), 12, 12);
@@ -390,17 +407,20 @@ node_note(const struct page *page, const json_t *node)
     mu_text_buffer_init(&note, page->text->arena);
     if (mu_field_is_true(node, "coordinator")) {
         mu_text_buffer_add(&note, "coordinator");
+    } else if (mu_status_fold_is_remote(node)) {
+        mu_text_buffer_add(&note, "%s", mu_muster_status_remote(node, note.arena));
     }
     for (size_t i = json_array_size(fencing); name && i > 0; i--) {
         const json_t *one = json_array_get(fencing, i - 1);
         const char *target = mu_field_text(one, "target");
         const char *state = mu_field_text(one, "state");
-        const char *when = age_of(page, time_of(one, "ended"));
+        const char *when;
         bool is_back;
 
         if (!target || !state || strcmp(target, name) != 0) {
             continue;
         }
+        when = age_of(page, time_of(one, "ended"));
         /* A node that has changed its state since then is down for another reason. */
         is_back = strcmp(state, "done") == 0 &&
                   (mu_field_is_true(node, "online") ||
@@ -449,7 +469,7 @@ write_nodes(const struct page *page)
     mu_text_buffer_append(page->text, "\n", 1);
     json_array_foreach(json_object_get(page->status, "nodes"), i, node)
     {
-        struct mu_table_row *row = mu_table_add(&table);
+        struct mu_table_row *row;
         const char *state = mu_field_text(node, "state");
         const json_t *count = json_object_get(node, "resources");
         bool is_online = mu_field_is_true(node, "online");
@@ -457,6 +477,11 @@ write_nodes(const struct page *page)
         bool is_calm = mu_field_is_true(node, "standby") ||
                        mu_field_is_true(node, "maintenance");
 
+        /* The replicas of its bundle stand for it. */
+        if (mu_field_is(node, "kind", "bundle") && !page->view->is_full && !is_bad && !is_calm) {
+            continue;
+        }
+        row = mu_table_add(&table);
         row->indent = 2;
         row->cells[0].text = mu_field_text(node, "name");
         row->cells[1].text = mu_text_make(table.arena, "%s %s",
@@ -513,52 +538,19 @@ read_items(struct page *page)
     json_decref(index);
 }
 
-static bool
-is_healthy(const json_t *resource)
-{
-    const json_t *managed = json_object_get(resource, "managed");
-
-    return !mu_field_text(resource, "reason") &&
-           !mu_field_text(resource, "pending") &&
-           !mu_field_is(resource, "state", "unknown") &&
-           !mu_field_is_true(resource, "failed") &&
-           !mu_field_is_true(resource, "blocked") && !json_is_false(managed);
-}
-
 static void
-count_below(const struct page *page, const struct item *item,
-            struct tally *tally)
+add_places(const struct page *page, const json_t *resource, bool is_promoted, struct tally *tally)
 {
-    const json_t *nodes = json_object_get(item->json, "nodes");
-    bool is_unknown = mu_field_is(item->json, "state", "unknown");
-    bool is_promoted = !is_unknown && mu_field_is(item->json, "role", "Promoted");
     const json_t *node;
-    int64_t since_ms;
     size_t i;
 
-    if (item->children.count > 0) {
-        for (i = 0; i < item->children.count; i++) {
-            count_below(page, &page->items.items[item->children.items[i]],
-                        tally);
-        }
-        return;
-    }
-    tally->count++;
-    tally->active += json_array_size(nodes) > 0 && !is_unknown ? 1 : 0;
-    tally->promoted += is_promoted ? 1 : 0;
-    tally->unknown += is_unknown ? 1 : 0;
-    tally->healthy += is_healthy(item->json) ? 1 : 0;
-    since_ms = time_of(item->json, "since");
-    if (since_ms > tally->since_ms) {
-        tally->since_ms = since_ms;
-    }
-    json_array_foreach(nodes, i, node)
+    json_array_foreach(json_object_get(resource, "nodes"), i, node)
     {
         const char *name = json_string_value(node);
         bool is_known = !name;
 
         for (size_t j = 0; j < tally->nodes.count && !is_known; j++) {
-            is_known = strcmp(tally->nodes.items[j], name) == 0;
+            is_known = mu_text_equal(tally->nodes.items[j], name);
         }
         if (!is_known) {
             *mu_vec_add(page->text->arena, &tally->nodes) = name;
@@ -567,6 +559,61 @@ count_below(const struct page *page, const struct item *item,
             *mu_vec_add(page->text->arena, &tally->promoted_nodes) = name;
         }
     }
+}
+
+static void count_below(const struct page *page, const struct item *item, struct tally *tally);
+
+/* A replica counts as one, and is where its container is. */
+static void
+count_replica(const struct page *page, const struct item *item, struct tally *tally)
+{
+    struct tally parts = {0};
+
+    for (size_t i = 0; i < item->children.count; i++) {
+        count_below(page, &page->items.items[item->children.items[i]], &parts);
+    }
+    tally->count++;
+    tally->active += parts.active == parts.count;
+    tally->has_partial |= parts.active > 0 && parts.active < parts.count;
+    tally->promoted += parts.promoted > 0;
+    tally->unknown += parts.unknown > 0;
+    tally->healthy += parts.healthy == parts.count;
+    tally->since_ms = parts.since_ms > tally->since_ms ? parts.since_ms : tally->since_ms;
+    add_places(page, item->json, parts.promoted > 0, tally);
+}
+
+static void
+count_below(const struct page *page, const struct item *item,
+            struct tally *tally)
+{
+    bool is_unknown = mu_field_is(item->json, "state", "unknown");
+    bool is_promoted = !is_unknown && mu_field_is(item->json, "role", "Promoted");
+    bool is_active = !is_unknown && json_array_size(json_object_get(item->json, "nodes")) > 0;
+    unsigned weight = (unsigned)mu_field_number(item->json, "weight");
+    int64_t since_ms;
+
+    if (mu_field_is(item->json, "kind", "replica")) {
+        count_replica(page, item, tally);
+        return;
+    }
+    if (item->children.count > 0) {
+        for (size_t i = 0; i < item->children.count; i++) {
+            count_below(page, &page->items.items[item->children.items[i]],
+                        tally);
+        }
+        return;
+    }
+    weight = weight > 0 ? weight : 1;
+    tally->count += weight;
+    tally->active += is_active ? weight : 0;
+    tally->promoted += is_promoted ? weight : 0;
+    tally->unknown += is_unknown ? weight : 0;
+    tally->healthy += mu_status_fold_is_healthy(item->json) ? weight : 0;
+    since_ms = time_of(item->json, "since");
+    if (since_ms > tally->since_ms) {
+        tally->since_ms = since_ms;
+    }
+    add_places(page, item->json, is_promoted, tally);
 }
 
 /* The state that an operation in flight leads through. */
@@ -591,45 +638,34 @@ pending_word(const char *task)
     return task;
 }
 
-/* Whether the problems, which come first, tell what is wrong with 'id'. */
-static bool
-is_told(const struct page *page, const char *id)
-{
-    const json_t *problem;
-    size_t i;
-
-    json_array_foreach(json_object_get(page->status, "problems"), i, problem)
-    {
-        const char *what = mu_field_text(problem, "what");
-        const char *severity = mu_field_text(problem, "severity");
-
-        if (id && what && strcmp(what, id) == 0 && severity &&
-            strcmp(severity, "notice") != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static const char *
 note_of(const struct page *page, const json_t *resource)
 {
     const char *reason = mu_field_text(resource, "reason");
+    const char *example = mu_field_text(resource, "example");
+    const char *id = example ? example : mu_field_text(resource, "id");
     const json_t *managed = json_object_get(resource, "managed");
     struct mu_text_buffer note;
 
     mu_text_buffer_init(&note, page->text->arena);
+    if (mu_field_text(resource, "names")) {
+        mu_text_buffer_add(&note, "%s", mu_field_text(resource, "names"));
+    } else if (example) {
+        mu_text_buffer_add(&note, "%lld %ss", (long long)mu_field_number(resource, "folded"),
+                           mu_field_text(resource, "noun"));
+    }
     if (mu_field_is_true(resource, "blocked")) {
-        mu_text_buffer_add(&note, "blocked");
+        mu_text_buffer_add(&note, "%sblocked", note.length ? ", " : "");
     }
     if (json_is_false(managed)) {
         mu_text_buffer_add(&note, "%sunmanaged", note.length ? ", " : "");
     }
-    if (reason) {
-        mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "",
-                           is_told(page, mu_field_text(resource, "id"))
-                               ? "see above"
-                               : reason);
+    if (reason && mu_index_find(&page->told, id) != MU_INDEX_NONE) {
+        mu_text_buffer_add(&note, "%ssee above", note.length ? ", " : "");
+    } else if (reason && example) {
+        mu_text_buffer_add(&note, "; %s, for example: %s", example, reason);
+    } else if (reason) {
+        mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "", reason);
     }
     return note.data;
 }
@@ -694,7 +730,7 @@ fill_state(const struct page *page, struct mu_table_row *row,
         mark = symbol(page, "◉", "+");
         word = "promoted";
         color = MU_TABLE_GREEN;
-    } else if (tally->active > 0) {
+    } else if (tally->active > 0 || tally->has_partial) {
         mark = symbol(page, "●", "*");
         word = tally->active < tally->count ? "partly started" : "started";
         color =
@@ -707,7 +743,9 @@ fill_state(const struct page *page, struct mu_table_row *row,
     }
     row->cells[COLUMN_STATE].text = mu_text_make(arena, "%s %s", mark, word);
     row->cells[COLUMN_STATE].color = color;
-    row->cells[COLUMN_NODE].text = nodes_text(page, tally);
+    row->cells[COLUMN_NODE].text = mu_field_text(item->json, "places")
+                                       ? mu_field_text(item->json, "places")
+                                       : nodes_text(page, tally);
     row->cells[COLUMN_SINCE].text = age_of(page, tally->since_ms);
     if (item->children.count == 0 || tally->active < tally->count) {
         row->cells[COLUMN_NOTE].text = note_of(page, item->json);
@@ -716,6 +754,12 @@ fill_state(const struct page *page, struct mu_table_row *row,
 
 static void add_item(const struct page *page, struct mu_table *table,
                      const struct item *item, unsigned indent);
+
+static bool
+shows_replicas(const struct item *item)
+{
+    return mu_field_is(item->json, "kind", "bundle") && item->children.count <= REPLICAS_SHOWN_MAX;
+}
 
 static void
 add_children(const struct page *page, struct mu_table *table,
@@ -726,7 +770,7 @@ add_children(const struct page *page, struct mu_table *table,
         struct tally tally = {0};
 
         count_below(page, child, &tally);
-        if (page->view->is_full || tally.healthy < tally.count) {
+        if (page->view->is_full || tally.healthy < tally.count || shows_replicas(item)) {
             add_item(page, table, child, indent);
         }
     }
@@ -746,7 +790,12 @@ add_item(const struct page *page, struct mu_table *table,
     count_below(page, item, &tally);
     row->indent = indent;
     row->cells[COLUMN_NAME].text = item->id;
-    if (item->children.count > 0) {
+    if (mu_field_is(item->json, "kind", "replica")) {
+        const char *address = mu_field_text(item->json, "address");
+
+        row->cells[COLUMN_NAME].text =
+            address ? mu_text_make(table->arena, "%s  %s", item->id, address) : item->id;
+    } else if (item->children.count > 0) {
         wanted = mu_field_is_true(item->json, "promotable") ? tally.promoted
                                                             : tally.active;
         row->cells[COLUMN_NAME].text = mu_text_make(
@@ -757,10 +806,23 @@ add_item(const struct page *page, struct mu_table *table,
             wanted, tally.count);
     }
     fill_state(page, row, item, &tally);
+    /* The parts of a replica that is stopped altogether have the same reason. */
+    if (mu_field_is(item->json, "kind", "replica") && !page->view->is_full &&
+        mu_field_is(item->json, "state", "stopped")) {
+        return;
+    }
     if (item->children.count > 0 &&
-        (page->view->is_full || tally.healthy < tally.count)) {
+        (page->view->is_full || tally.healthy < tally.count || shows_replicas(item))) {
         add_children(page, table, item, indent + 2);
     }
+}
+
+/* The connection of a guest node is in no configuration; its node stands for it. */
+static bool
+is_left_out(const struct page *page, const struct item *item)
+{
+    return !page->view->is_full && mu_field_is_true(item->json, "implied") &&
+           mu_status_fold_is_healthy(item->json);
 }
 
 /* Many healthy primitives: one list per node. */
@@ -786,7 +848,8 @@ write_folded(const struct page *page, struct mu_table *table)
             const char *kind = mu_field_text(item->json, "kind");
 
             if (item->is_top && kind && strcmp(kind, "primitive") == 0 &&
-                is_healthy(item->json) && json_array_size(nodes) == 1 && at &&
+                !is_left_out(page, item) &&
+                mu_status_fold_is_healthy(item->json) && json_array_size(nodes) == 1 && at &&
                 strcmp(at, name) == 0) {
                 mu_text_buffer_add(&list, "%s%s", list.length ? " " : "",
                                    item->id);
@@ -838,12 +901,12 @@ write_resources(struct page *page)
         const struct item *item = &page->items.items[i];
         const char *kind = mu_field_text(item->json, "kind");
 
-        if (!item->is_top) {
+        if (!item->is_top || is_left_out(page, item)) {
             continue;
         }
         if (rows > ROWS_UNFOLDED_MAX && !page->view->is_full && kind &&
-            !mu_field_is_true(page->status, "nodes_hidden") &&
-            strcmp(kind, "primitive") == 0 && is_healthy(item->json) &&
+            !mu_field_is_true(page->status, "nodes_hidden") && page->status == page->whole &&
+            strcmp(kind, "primitive") == 0 && mu_status_fold_is_healthy(item->json) &&
             json_array_size(json_object_get(item->json, "nodes")) == 1) {
             folded++;
             continue;
@@ -864,8 +927,11 @@ mu_muster_status_render(const json_t *status,
                         const struct mu_muster_status_view *view,
                         struct mu_text_buffer *text)
 {
-    struct page page = {.status = status, .view = view, .text = text};
+    json_t *folded = view->is_full ? NULL : mu_status_fold(status, text->arena);
+    struct page page = {
+        .whole = status, .status = folded ? folded : status, .view = view, .text = text};
 
+    read_problems(&page);
     page.now_ms = time_of(status, "now");
     if (!view->is_quiet) {
         write_header(&page);
@@ -881,6 +947,35 @@ mu_muster_status_render(const json_t *status,
     if (view->is_full && !view->is_quiet) {
         mu_load_text_write(status, view->is_color, text);
     }
+    if (folded && !view->is_quiet) {
+        mu_text_buffer_add(text, "Similar entries are summarized; to list all, run: muster status "
+                                 "--full\n");
+    }
+    json_decref(folded);
+}
+
+const char *
+mu_muster_status_remote(const json_t *node, struct mu_arena *arena)
+{
+    const char *host = mu_field_text(node, "connection_host");
+    const char *container = mu_field_text(node, "container");
+    const char *kind = mu_field_text(node, "kind");
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    if (mu_field_text(node, "names")) {
+        mu_text_buffer_add(&text, "%s nodes %s", kind, mu_field_text(node, "names"));
+    } else if (mu_field_number(node, "folded") > 0) {
+        mu_text_buffer_add(&text, "%lld %s nodes", (long long)mu_field_number(node, "folded"),
+                           kind);
+    } else {
+        mu_text_buffer_add(&text, "%s node%s%s", kind, container ? " in " : "",
+                           container ? container : "");
+    }
+    if (host) {
+        mu_text_buffer_add(&text, ", connected to %s", host);
+    }
+    return text.data;
 }
 
 const char *
@@ -893,7 +988,8 @@ mu_muster_status_nodes(const json_t *status, const char *state,
     bool counts_waiting = strcmp(state, "up") == 0 &&
                           mu_field_text(json_object_get(status, "cluster"), "waiting_for");
     const json_t *node;
-    size_t online = 0;
+    size_t online[2] = {0}; /* Of members, and of remote and guest nodes. */
+    size_t total[2] = {0};
     size_t i;
 
     if (are_hidden && json_array_size(nodes) == 0) {
@@ -903,11 +999,16 @@ mu_muster_status_nodes(const json_t *status, const char *state,
     {
         bool is_up = counts_waiting && mu_field_is_true(node, "pending");
 
-        online += is_up || mu_field_is_true(node, "online") ? 1 : 0;
+        if (!mu_field_is(node, "kind", "bundle")) {
+            online[mu_status_fold_is_remote(node)] += is_up || mu_field_is_true(node, "online");
+            total[mu_status_fold_is_remote(node)]++;
+        }
     }
-    return mu_text_make(arena, "%zu of %zu %snodes %s", online,
-                        json_array_size(nodes), are_hidden ? "visible " : "",
-                        state);
+    return mu_text_make(
+        arena, "%zu of %zu %snodes %s%s", online[0], total[0], are_hidden ? "visible " : "",
+        total[1] > 0 ? mu_text_make(arena, "and %zu of %zu remote nodes ", online[1], total[1])
+                     : "",
+        state);
 }
 
 const char *

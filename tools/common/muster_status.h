@@ -54,7 +54,11 @@ mu_muster_status_is_confirmation(const char *device)
 const char *mu_muster_status_quorum(const json_t *status, const char *lacking,
                                     struct mu_arena *arena);
 
-/* Returns "2 of 3 nodes STATE", and says so if ACLs hide nodes. */
+/* Returns "remote node, connected to n1" for an entry of "nodes" that is no member. */
+const char *mu_muster_status_remote(const json_t *node, struct mu_arena *arena);
+
+/* Returns "2 of 3 nodes and 90 of 90 remote nodes STATE", and says so if ACLs hide nodes.
+ * Guest nodes count as remote nodes, and bundle nodes do not count. */
 const char *mu_muster_status_nodes(const json_t *status, const char *state,
                                    struct mu_arena *arena);
 

@@ -7,6 +7,8 @@
 
 #include "base/text.h"
 
+static struct mu_text_buffer *diverted;
+
 static void
 write_in(FILE *file, const char *text, enum mu_text_form form)
 {
@@ -34,9 +36,17 @@ write_in(FILE *file, const char *text, enum mu_text_form form)
 }
 
 void
+mu_output_divert(struct mu_text_buffer *text)
+{
+    diverted = text;
+}
+
+void
 mu_output_print(const char *text)
 {
-    if (text) {
+    if (text && diverted) {
+        mu_text_buffer_add(diverted, "%s", text);
+    } else if (text) {
         mu_output_write(stdout, text);
     }
 }
@@ -45,7 +55,7 @@ void
 mu_output_line(const char *text)
 {
     mu_output_print(text);
-    (void)fputc('\n', stdout);
+    mu_output_print("\n");
 }
 
 void

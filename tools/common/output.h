@@ -16,6 +16,11 @@
  * text from outside can. */
 #define MU_OUTPUT_COLOR '\xff'
 
+struct mu_text_buffer;
+
+/* Collects the text for standard output in 'text' instead, until it is called with null. */
+void mu_output_divert(struct mu_text_buffer *text);
+
 /* Prints 'text', or nothing for null, on standard output. */
 void mu_output_print(const char *text);
 

@@ -14,6 +14,7 @@
 #include "show/show.h"
 #include "tools/common/audit_run.h"
 #include "tools/common/lease_preview.h"
+#include "tools/common/line_fold.h"
 #include "tools/common/load_preview.h"
 #include "tools/common/output.h"
 #include "tools/common/scrub.h"
@@ -510,13 +511,27 @@ write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
     }
 }
 
+static void
+add_folded(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
+           const struct mu_text_buffer *plan, struct mu_text_buffer *text)
+{
+    mu_text_buffer_add(text, "%s",
+                       mu_line_fold_is_wanted(tool, snapshot->status)
+                           ? mu_line_fold(text->arena, plan->data)
+                           : plan->data);
+}
+
 void
 mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
                 const struct mu_plan *plan, struct mu_text_buffer *text)
 {
-    write_actions(tool, snapshot, plan, "", text);
-    write_downtimes(snapshot, plan, text);
-    write_outcome(snapshot, plan, text);
+    struct mu_text_buffer own;
+
+    mu_text_buffer_init(&own, text->arena);
+    write_actions(tool, snapshot, plan, "", &own);
+    write_downtimes(snapshot, plan, &own);
+    write_outcome(snapshot, plan, &own);
+    add_folded(tool, snapshot, &own, text);
 }
 
 /* Adds 'plan', and the plan that follows when the cluster reverts the change, to 'answer'
@@ -529,7 +544,9 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     struct mu_snapshot *later = NULL;
     const struct mu_plan *next = NULL;
     const char *move = edit->reverts_to ? NULL : mu_load_preview_move(edit->tool, snapshot);
+    struct mu_text_buffer own;
 
+    mu_text_buffer_init(&own, arena);
     if (edit->reverts_to) {
         later = mu_inject_plan(arena, snapshot, plan);
         later->config = edit->reverts_to;
@@ -545,16 +562,15 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
                                       mu_preview_plan_json(arena, later, next));
         }
     } else if (next) {
-        write_actions(edit->tool, snapshot, plan, "", text);
-        write_actions(edit->tool, later, next,
-                      "after that, the change is "
-                      "reverted, and ",
-                      text);
-        write_outcome(later, next, text);
+        write_actions(edit->tool, snapshot, plan, "", &own);
+        write_actions(edit->tool, later, next, "after that, the change is reverted, and ", &own);
+        write_outcome(later, next, &own);
+        add_folded(edit->tool, snapshot, &own, text);
     } else if (move) {
         mu_text_buffer_add(text, "%s\n", move);
-        write_actions(edit->tool, snapshot, plan, "apart from that, ", text);
-        write_outcome(snapshot, plan, text);
+        write_actions(edit->tool, snapshot, plan, "apart from that, ", &own);
+        write_outcome(snapshot, plan, &own);
+        add_folded(edit->tool, snapshot, &own, text);
     } else {
         mu_preview_plan(edit->tool, snapshot, plan, text);
     }

@@ -110,20 +110,29 @@ tell_tickets(const struct mu_status *before, const struct mu_status *after,
     }
 }
 
+static bool
+is_down(const struct mu_status_node *node)
+{
+    return node->remote_state == MU_REMOTE_STATE_UNSET ? node->expected == MU_EXPECTED_DOWN
+                                                       : node->remote_state == MU_REMOTE_STATE_DOWN;
+}
+
 /* What is known now and was not, line by line. The nodes are the same. */
 static void
 tell(const struct mu_status *before, const struct mu_status *after,
      struct mu_text_buffer *text)
 {
     for (uint32_t i = 0; i < after->nodes_count; i++) {
-        if (after->nodes[i].expected == MU_EXPECTED_DOWN &&
-            before->nodes[i].expected != MU_EXPECTED_DOWN) {
+        if (is_down(&after->nodes[i]) && !is_down(&before->nodes[i])) {
             mu_text_buffer_add(text, "+ node %s: confirmed down\n",
                                after->nodes[i].name);
             continue;
         }
         tell_histories(&before->nodes[i], &after->nodes[i], text);
         tell_attributes(&before->nodes[i], &after->nodes[i], text);
+    }
+    if (before->is_remote_fencing_paused && !after->is_remote_fencing_paused) {
+        mu_text_buffer_add(text, "- fencing of remote nodes is paused\n");
     }
     tell_tickets(before, after, text);
 }

@@ -83,6 +83,11 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
                                                      : "unknown");
     }
     disks_add(json_object_get(summary, "disks"), &text);
+    if (mu_field_number(summary, "remote_online") > 0) {
+        mu_text_buffer_add(&text, "; remote nodes: %lld of %lld armed",
+                           (long long)mu_field_number(summary, "remote_armed"),
+                           (long long)mu_field_number(summary, "remote_online"));
+    }
     return text.data;
 }
 

@@ -6,7 +6,7 @@
 #include "base/panic.h"
 #include "tools/common/output.h"
 
-enum { GAP = 2, LENGTH_MIN = 20 };
+enum { GAP = 2, LENGTH_MIN = 20, WRAPPED_LINES_MAX = 6 };
 
 struct layout {
     unsigned widths[MU_TABLE_COLUMNS_MAX];
@@ -56,6 +56,7 @@ static void
 lay_out(const struct mu_table *table, struct layout *layout)
 {
     unsigned last = table->columns_count - 1;
+    unsigned needed;
 
     measure(table, layout, false);
     measure(table, layout, true);
@@ -64,9 +65,11 @@ lay_out(const struct mu_table *table, struct layout *layout)
         layout->is_dropped[table->dispensable] = true;
     }
     /* A long last cell is wrapped in its column while there is room for one. */
+    needed = layout->widths[last] / WRAPPED_LINES_MAX;
+    needed = needed < table->width / 2 ? needed : table->width / 2;
+    needed = needed > LENGTH_MIN ? needed : LENGTH_MIN;
     if (total(table, layout) > table->width &&
-        total(table, layout) - layout->widths[last] + LENGTH_MIN >
-            table->width) {
+        total(table, layout) - layout->widths[last] + needed > table->width) {
         layout->is_last_below = true;
     }
 }

@@ -24,7 +24,7 @@
 #include "whatif/balance_auto.h"
 #include "whatif/balance_trial.h"
 
-enum { INDENT = 2, OBSTACLES_SHOWN_MAX = 12 };
+enum { INDENT = 2, OBSTACLES_SHOWN_MAX = 12, NODES_SHOWN_MAX = 32 };
 
 int
 mu_muster_balance_loads(struct mu_tool *tool, struct mu_loads *ret_loads)
@@ -103,6 +103,8 @@ nodes_write(struct mu_tool *tool, const struct mu_balance *balance, const struct
                              .dispensable = 5,
                              .width = tool->width,
                              .is_color = tool->is_color};
+    const bool is_brief = balance->nodes_count > NODES_SHOWN_MAX && !tool->is_full;
+    unsigned hidden = 0;
 
     *mu_table_add(&table) = (struct mu_table_row){.is_heading = true,
                                                   .cells = {{.text = "NODE"},
@@ -112,9 +114,15 @@ nodes_write(struct mu_tool *tool, const struct mu_balance *balance, const struct
                                                             {.text = "STATE"}}};
     for (uint32_t i = 0; i < balance->nodes_count; i++) {
         const struct mu_balance_node *node = &balance->nodes[i];
-        const struct mu_load *load = node->is_online ? mu_loads_find(loads, node->name) : NULL;
-        struct mu_table_row *row = mu_table_add(&table);
+        const struct mu_load *load;
+        struct mu_table_row *row;
 
+        if (node->is_bundle || (is_brief && node->overloaded_ms == 0)) {
+            hidden += !node->is_bundle;
+            continue;
+        }
+        load = node->is_online ? mu_loads_find(loads, node->name) : NULL;
+        row = mu_table_add(&table);
         row->cells[0].text = node->name;
         row->cells[1].text = percent_text(tool, node->percent[MU_BALANCE_CPU]);
         row->cells[2].text = percent_text(tool, node->percent[MU_BALANCE_MEMORY]);
@@ -130,7 +138,12 @@ nodes_write(struct mu_tool *tool, const struct mu_balance *balance, const struct
     mu_text_buffer_add(text, "Load without jobs (balance=%s, threshold %d%%, hold %s)\n",
                        mu_balance_mode_name(balance->policy.mode), balance->policy.threshold,
                        mu_balance_span(&tool->arena, balance->policy.hold_ms));
-    mu_table_write(&table, text);
+    if (table.rows.count > 1) {
+        mu_table_write(&table, text);
+    }
+    if (hidden > 0) {
+        mu_text_buffer_add(text, "%u nodes report no overload; use -v to show them\n", hidden);
+    }
 }
 
 static void
@@ -202,7 +215,7 @@ calm_text(const struct mu_balance *balance)
         if (node->overloaded_ms > 0) {
             return "No move is needed: the load has just fallen below the limit.";
         }
-        if (node->is_online &&
+        if (node->is_online && !node->is_bundle &&
             (node->percent[MU_BALANCE_CPU] < 0 || node->percent[MU_BALANCE_MEMORY] < 0)) {
             text = "No node is known to be overloaded.";
         }

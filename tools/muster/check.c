@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/name_ranges.h"
 #include "base/text.h"
+#include "crm/remote_check.h"
 #include "sched/sched.h"
 #include "show/hazard.h"
 #include "tools/common/accounts.h"
@@ -27,10 +29,12 @@
 /* The remedy of a finding that validation reports, followed by the object's ID if any. */
 static const char edit_command[] = "muster configure edit";
 
+enum { NODES_NAMED_MAX = 8, NAMES_LENGTH_MAX = 240 };
+
 struct check {
     struct mu_tool *tool;
     const struct mu_snapshot *snapshot;
-    struct mu_machine machines[MU_MEMBERS_COUNT_MAX];
+    struct mu_machine machines[MU_NODES_COUNT_MAX];
     uint32_t machines_count;
     json_t *answers; /* What the machines point into; null without them. */
     struct mu_findings findings;
@@ -163,6 +167,7 @@ machine_read(struct check *check, struct mu_machine *machine,
     machine->node = mu_field_text(answer, "node");
     machine->is_member = mu_field_is_true(answer, "member");
     machine->is_unclean = mu_field_is_true(answer, "unclean");
+    machine->is_remote = mu_field_is_true(answer, "remote");
     machine->has_answered = json_is_object(facts);
     machine->offset_ms = mu_field_number(answer, "offset_ms");
     machine->version = mu_field_text(facts, "version");
@@ -223,7 +228,7 @@ survey(struct check *check)
     mu_connection_close(ipc);
     json_array_foreach(check->answers, i, one)
     {
-        if (check->machines_count < MU_MEMBERS_COUNT_MAX) {
+        if (check->machines_count < MU_NODES_COUNT_MAX) {
             machine_read(check, &check->machines[check->machines_count++], one);
         }
     }
@@ -245,6 +250,13 @@ leases_get(struct check *check, struct mu_finding_view *view)
     return code;
 }
 
+/* A remote node's agents need not be on this machine, and each node has checked its own. */
+static bool
+has_remote_machine(const struct check *check)
+{
+    return check->machines_count > 0 && check->machines[check->machines_count - 1].is_remote;
+}
+
 /* What 'muster verify' says belongs to the same report. */
 static void
 judge_language(struct check *check, const struct mu_doc *doc)
@@ -260,12 +272,28 @@ judge_language(struct check *check, const struct mu_doc *doc)
         const char *remedy = object ? mu_text_make(&check->tool->arena, "%s %s", edit_command, object)
                                     : edit_command;
 
+        if (report.items[i].reason == MU_REPORT_REASON_AGENT && has_remote_machine(check)) {
+            continue;
+        }
         mu_finding_add(&check->findings,
                        report.items[i].severity == MU_REPORT_ERROR
                            ? MU_RISK_HIGH
                            : MU_RISK_MEDIUM,
                        "configuration", remedy, "%s",
                        report.items[i].text);
+    }
+}
+
+static void
+judge_probes(struct check *check)
+{
+    const char *text = mu_remote_check_probes(check->snapshot->config, &check->tool->arena);
+
+    if (text) {
+        mu_finding_add(&check->findings, MU_RISK_LOW, "configuration",
+                       "name the nodes of each resource in a location constraint with "
+                       "resource-discovery=exclusive",
+                       "%s", text);
     }
 }
 
@@ -339,9 +367,13 @@ write_findings(const struct check *check)
     }
     for (size_t i = 0; i < findings->list.count; i++) {
         const struct mu_finding *one = &findings->list.items[i];
+        bool are_many = one->nodes.count > NODES_NAMED_MAX;
 
-        mu_output_format("\n%-6s  %s", risk_word(one->risk), one->what);
-        for (size_t k = 1; k < one->nodes.count; k++) {
+        mu_output_format("\n%-6s  %s", risk_word(one->risk),
+                         are_many ? mu_name_ranges_format(findings->arena, one->nodes.items,
+                                                          one->nodes.count, NAMES_LENGTH_MAX)
+                                  : one->what);
+        for (size_t k = 1; k < one->nodes.count && !are_many; k++) {
             mu_output_format(", %s", one->nodes.items[k]);
         }
         mu_output_format(": %s\n", one->text);
@@ -399,6 +431,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
                                   check->machines_count, &check->findings);
         mu_finding_judge_config(&view, &check->findings);
         judge_language(check, edit.doc);
+        judge_probes(check);
         mu_finding_merge(&view, &check->findings);
         mu_finding_sort(&check->findings);
         check->access = mu_access_lines(tool, edit.doc);

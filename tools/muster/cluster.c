@@ -11,6 +11,7 @@
 #include "tools/common/self_fencing_text.h"
 #include "tools/common/request.h"
 #include "tools/common/snapshot.h"
+#include "tools/common/status_fold.h"
 #include "tools/muster/commands.h"
 
 static const char *
@@ -19,6 +20,19 @@ text_of(const json_t *object, const char *name)
     const char *text = mu_field_text(object, name);
 
     return text ? text : "-";
+}
+
+/* On a remote node, the status is that of its connection host. */
+static void
+write_local(const json_t *status)
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+    const json_t *node = mu_live_node(status, mu_field_text(cluster, "local"));
+    bool is_remote = node && mu_status_fold_is_remote(node);
+
+    mu_output_format("This node:     %s, %s %s\n", text_of(cluster, "local"),
+                     is_remote ? "muster-remoted" : "musterd",
+                     text_of(is_remote ? node : cluster, "version"));
 }
 
 static void
@@ -58,6 +72,8 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     json_t *status = NULL;
     json_t *cluster;
     const json_t *changed;
+    unsigned remote_count = 0;
+    unsigned online_count = 0;
     const json_t *node;
     size_t i;
     int code;
@@ -73,8 +89,7 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     }
     changed = json_object_get(cluster, "changed");
     mu_output_format("Cluster:       %s\n", text_of(cluster, "name"));
-    mu_output_format("This node:     %s, musterd %s\n",
-                     text_of(cluster, "local"), text_of(cluster, "version"));
+    write_local(status);
     mu_output_format("Quorum:        %s\n",
                      mu_field_is_true(cluster, "quorate")
                          ? "yes"
@@ -91,9 +106,20 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
                          : "");
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
+        if (mu_status_fold_is_remote(node)) {
+            remote_count += !mu_field_is(node, "kind", "bundle");
+            online_count +=
+                !mu_field_is(node, "kind", "bundle") && mu_field_is_true(node, "online");
+            continue;
+        }
         mu_output_format("Node %-3lld       %s: %s\n",
                          (long long)mu_field_number(node, "id"),
                          text_of(node, "name"), text_of(node, "state"));
+    }
+    if (remote_count > 0) {
+        mu_output_format("Remote nodes:  %u of %u online%s\n", online_count, remote_count,
+                         mu_field_is_true(cluster, "remote_fencing_paused") ? "; fencing is paused"
+                                                                            : "");
     }
     json_decref(status);
     return MU_TOOL_OK;

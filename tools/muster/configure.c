@@ -383,12 +383,27 @@ findings_print(const struct mu_report *report)
     json_decref(answer);
 }
 
+static bool
+has_remote_node(struct mu_tool *tool, const struct mu_doc *doc)
+{
+    const struct mu_config *config = NULL;
+    bool is_so = false;
+
+    if (mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &config, NULL)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        is_so |= config->nodes[i].connection != MU_CONFIG_NONE;
+    }
+    return is_so;
+}
+
 /* What can be read may still not work, or not do what was meant. */
 static int
 verify_language(struct mu_tool *tool, const struct mu_doc *doc)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
-    struct mu_validate_options options = {0};
+    struct mu_validate_options options = {.may_lack_agents = has_remote_node(tool, doc)};
     struct mu_report report;
     int error = mu_validate(&rules, doc, &options, &report);
 

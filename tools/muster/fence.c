@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/fence_answers.h"
+#include "base/name_ranges.h"
 #include "base/seconds.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
@@ -17,6 +18,8 @@
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
+
+enum { NODES_LISTED_MAX = 32, NAMES_LENGTH_MAX = 240 };
 
 static void
 print_list(const json_t *list, const char *title)
@@ -151,6 +154,29 @@ is_good(const json_t *node)
     return mu_field_is_true(node, "can_be_fenced");
 }
 
+/* Of many nodes, only those with a problem are described. */
+static void
+print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
+{
+    const char **good = mu_arena_new(&tool->arena, const char *, json_array_size(nodes) + 1);
+    size_t count = 0;
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        if (is_brief && is_good(node) && mu_field_text(node, "node")) {
+            good[count++] = mu_field_text(node, "node");
+        } else {
+            print_node(&tool->arena, node);
+        }
+    }
+    if (count > 0) {
+        mu_output_format("%s: can be fenced\n",
+                         mu_name_ranges_format(&tool->arena, good, count, NAMES_LENGTH_MAX));
+    }
+}
+
 static int
 devices_check(struct mu_tool *tool, int argc, char **argv)
 {
@@ -171,10 +197,7 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
         code = is_good(node) ? code : MU_TOOL_WARNED;
     }
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
-        json_array_foreach(nodes, i, node)
-        {
-            print_node(&tool->arena, node);
-        }
+        print_nodes(tool, nodes, argc == 0 && json_array_size(nodes) > NODES_LISTED_MAX);
     }
     json_decref(nodes);
     return code;

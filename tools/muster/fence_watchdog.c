@@ -153,6 +153,11 @@ node_check(struct mu_tool *tool, struct test *test, const json_t *status,
     if (index == MU_CONFIG_NONE) {
         return mu_error_no_node(tool, test->node);
     }
+    if (snapshot->status->nodes[index].is_remote) {
+        return refuse(tool, test,
+                      "it is a remote node; to see its watchdog fire, run a job on the node and "
+                      "disconnect its network");
+    }
     if (!leases) {
         return refuse(tool, test, "self-fencing is off; set the property self-fencing=true");
     }

@@ -6,7 +6,9 @@
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
+#include "tools/common/local_daemon.h"
 #include "tools/common/output.h"
+#include "tools/common/status_fold.h"
 #include "tools/muster/commands.h"
 
 static bool
@@ -44,8 +46,8 @@ missing_list(struct mu_tool *tool, const json_t *status, const json_t *counts)
     mu_text_buffer_add(&text, "%s", "");
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
-        if (members ? !is_in_ring(members, node)
-                    : !mu_field_is_true(node, "online")) {
+        if (!mu_status_fold_is_remote(node) &&
+            (members ? !is_in_ring(members, node) : !mu_field_is_true(node, "online"))) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
                                mu_field_text(node, "name"));
         }
@@ -104,6 +106,9 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
 
     (void)argc;
     (void)argv;
+    if (!code && mu_local_daemon_is_remote()) {
+        code = mu_tool_fail(tool, MU_LOCAL_DAEMON_MEMBERS_ONLY);
+    }
     if (!code && !tool->is_forced && mu_adoption_is_unfinished(status)) {
         code = mu_tool_fail(tool, MU_ADOPTION_UNFINISHED);
     }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/name_ranges.h"
 #include "base/text.h"
 #include "client/connection.h"
 #include "job/job.h"
@@ -16,6 +17,7 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/job_text.h"
 
+enum { NODES_NAMED_MAX = 8, RANGES_LENGTH_MAX = 40 };
 enum { RUNNING_MS = 10000, ANSWER_MS = 30000 };
 
 bool
@@ -103,9 +105,22 @@ mu_job_look_running(struct mu_tool *tool)
     return jobs;
 }
 
+static void
+write_node_ranges(struct mu_arena *arena, json_t *counts, struct mu_text_buffer *text)
+{
+    const char **names = mu_arena_new(arena, const char *, json_object_size(counts));
+    size_t count = 0;
+
+    for (void *at = json_object_iter(counts); at; at = json_object_iter_next(counts, at)) {
+        names[count++] = json_object_iter_key(at);
+    }
+    mu_text_buffer_add(text, "on %zu nodes: %s", count,
+                       mu_name_ranges_format(arena, names, count, RANGES_LENGTH_MAX));
+}
+
 /* "on n1 (3), n2", with how many parts are there if these are several. */
 static void
-write_nodes(const json_t *runs, struct mu_text_buffer *text)
+write_nodes(struct mu_arena *arena, const json_t *runs, struct mu_text_buffer *text)
 {
     json_t *counts = json_object();
     const char *between = "on ";
@@ -121,6 +136,10 @@ write_nodes(const json_t *runs, struct mu_text_buffer *text)
             (void)json_object_set_new(counts, node,
                                       json_integer(mu_field_number(counts, node) + 1));
         }
+    }
+    if (json_object_size(counts) > NODES_NAMED_MAX) {
+        write_node_ranges(arena, counts, text);
+        json_object_clear(counts);
     }
     json_object_foreach(counts, node, count)
     {
@@ -141,7 +160,7 @@ place_of(struct mu_tool *tool, const json_t *job)
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &tool->arena);
-    write_nodes(json_object_get(job, "runs"), &text);
+    write_nodes(&tool->arena, json_object_get(job, "runs"), &text);
     if (reason) {
         mu_text_buffer_add(&text, "%s%s", text.data ? "; " : "", reason);
     }

@@ -11,6 +11,7 @@
 #include "tools/muster/job_look.h"
 #include "tools/muster/job_text.h"
 
+enum { ACTIVE_SHOWN_MAX = 40 }; /* Running tasks, and their nodes. */
 enum {
     ENDS_SHOWN_MAX = 20, /* Without --full. */
     TASKS_PER_REQUEST = 1000,
@@ -186,6 +187,11 @@ write_usage(struct mu_tool *tool, const json_t *job)
         const char *cpu = "CPU unknown";
         const char *memory = "memory unknown";
 
+        if (i == ACTIVE_SHOWN_MAX && !tool->is_full) {
+            write_field("", mu_text_make(&tool->arena, "%zu more nodes; use --full to show them",
+                                         json_array_size(json_object_get(job, "usage")) - i));
+            break;
+        }
         if (json_is_integer(json_object_get(usage, "cpu_milli"))) {
             cpu = mu_text_make(&tool->arena, "%.2f CPUs",
                                (double)mu_field_number(usage, "cpu_milli") / 1000);
@@ -231,6 +237,16 @@ write_runs(struct mu_tool *tool, const json_t *job)
 
     json_array_foreach(json_object_get(job, "runs"), i, one)
     {
+        if (i == ACTIVE_SHOWN_MAX && !tool->is_full) {
+            mu_output_format("  %zu more tasks are running; use --full to show them\n",
+                             json_array_size(json_object_get(job, "runs")) - i);
+            break;
+        }
+        if (mu_field_is_true(one, "finished")) {
+            mu_output_format("  task %lld has finished on %s; its result is not stored yet\n",
+                             (long long)mu_field_number(one, "part"), mu_field_text(one, "node"));
+            continue;
+        }
         mu_output_format("  task %lld running on %s since %s%s\n",
                          (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
                          mu_field_text(one, "since"),

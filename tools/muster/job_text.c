@@ -4,6 +4,21 @@
 #include "base/text.h"
 #include "tools/common/field.h"
 
+/* Counts the runs that have finished, although the cluster cannot store their results. */
+static int64_t
+finished_count(const json_t *job)
+{
+    const json_t *run;
+    int64_t count = 0;
+    size_t i;
+
+    json_array_foreach(json_object_get(job, "runs"), i, run)
+    {
+        count += mu_field_is_true(run, "finished");
+    }
+    return count;
+}
+
 const char *
 mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
 {
@@ -13,6 +28,9 @@ mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
     if (!mu_field_is(job, "state", "ended")) {
         const char *state = mu_field_text(job, "state");
 
+        if (finished_count(job) > 0 && finished_count(job) == mu_field_number(parts, "running")) {
+            return mu_field_number(parts, "waiting") > 0 ? "waiting" : "finishing";
+        }
         return mu_field_is_true(job, "held") && mu_field_is(job, "state", "waiting")
                    ? "held"
                    : state;
@@ -31,8 +49,8 @@ mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
 const char *
 mu_job_text_progress(struct mu_tool *tool, const json_t *job)
 {
-    static const char *const names[] = {"running", "waiting", "ok",
-                                        "failed",  "lost",    "cancelled"};
+    static const char *const names[] = {"running", "finishing", "waiting",  "ok",
+                                        "failed",  "lost",      "cancelled"};
     const json_t *parts = json_object_get(job, "parts");
     struct mu_text_buffer text;
     const char *between = "";
@@ -44,6 +62,7 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         int64_t count = mu_field_number(parts, names[i]);
 
+        count += i == 0 ? -finished_count(job) : i == 1 ? finished_count(job) : 0;
         if (count > 0) {
             mu_text_buffer_add(&text, "%s%lld %s", between, (long long)count, names[i]);
             between = ", ";
@@ -52,11 +71,36 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
     return text.data;
 }
 
+static bool
+has_later_run(const json_t *runs, const json_t *end)
+{
+    const json_t *run;
+    size_t i;
+
+    json_array_foreach(runs, i, run)
+    {
+        if (mu_field_number(run, "part") == mu_field_number(end, "part") &&
+            mu_field_number(run, "run") > mu_field_number(end, "run")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* What follows an end that is not the outcome of its task. */
 static const char *
 sequel(const json_t *job, const json_t *end)
 {
-    if (!mu_field_is(end, "how", "refused")) {
+    bool is_refused = mu_field_is(end, "how", "refused");
+
+    if (has_later_run(json_object_get(job, "runs"), end) ||
+        has_later_run(json_object_get(job, "ends"), end)) {
+        return is_refused ? "" : "; was restarted";
+    }
+    if (mu_field_number(json_object_get(job, "parts"), "waiting") == 0) {
+        return "";
+    }
+    if (!is_refused) {
         return "; will be restarted";
     }
     return mu_field_text(job, "node") ? "" : "; trying other nodes";

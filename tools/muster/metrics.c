@@ -115,13 +115,8 @@ is_starting(const json_t *status, const char *name)
 {
     const json_t *nodes = json_object_get(status, "nodes");
 
-    for (size_t i = 0; i < json_array_size(nodes); i++) {
-        if (mu_field_is(json_array_get(nodes, i), "name", name)) {
-            return mu_field_text(json_object_get(status, "cluster"), "waiting_for") &&
-                   mu_field_is(json_array_get(nodes, i), "state", "pending");
-        }
-    }
-    return false;
+    return mu_field_text(json_object_get(status, "cluster"), "waiting_for") &&
+           mu_field_is(mu_field_find(nodes, "name", name), "state", "pending");
 }
 
 static void
@@ -130,14 +125,16 @@ add_node(struct metrics *metrics, const struct mu_classic *classic, uint32_t nod
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
     const struct mu_plan_node *is = &classic->plan->nodes_before[node];
     bool is_waiting = is_starting(metrics->status, one->name);
+    bool is_live = one->remote_state != MU_REMOTE_STATE_UNSET;
     const struct {
         const char *status;
         bool holds;
-    } states[] = {{"online", is->is_online},
+    } states[] = {{"online", is_live ? one->remote_state == MU_REMOTE_STATE_ONLINE : is->is_online},
                   {"standby", is->is_standby},
                   {"pending", is->is_pending || is_waiting},
                   {"standby_onfail", is->is_standby_on_fail},
-                  {"unclean", is->is_unclean && !is_waiting},
+                  {"unclean", (is->is_unclean && !is_waiting) ||
+                                  one->remote_state == MU_REMOTE_STATE_UNCLEAN},
                   {"maintenance", is->is_in_maintenance},
                   {"shutdown", is->is_shutting_down},
                   {"expected_up", one->expected == MU_EXPECTED_MEMBER},

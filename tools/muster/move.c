@@ -299,6 +299,7 @@ is_promoted_there(const json_t *status, const struct place *place)
 
     json_array_foreach(json_object_get(status, "resources"), i, one)
     {
+        const json_t *parent;
         const json_t *node;
         size_t k;
 
@@ -307,7 +308,10 @@ is_promoted_there(const json_t *status, const struct place *place)
             !mu_live_is_below(status, one, place->resource)) {
             continue;
         }
-        json_array_foreach(json_object_get(one, "nodes"), k, node)
+        /* In a bundle the role moves between hosts. */
+        parent = mu_live_resource(status, mu_field_text(one, "parent"));
+        parent = mu_field_is(parent, "kind", "replica") ? parent : one;
+        json_array_foreach(json_object_get(parent, "nodes"), k, node)
         {
             if (mu_text_equal(json_string_value(node), place->node)) {
                 return true;

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "crm/edit.h"
+#include "model/config.h"
 #include "replica/fence.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
@@ -14,9 +15,11 @@
 #include "tools/common/error.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
+#include "tools/common/muster_status.h"
 #include "tools/common/output.h"
 #include "tools/common/request.h"
 #include "tools/common/snapshot.h"
+#include "tools/common/status_fold.h"
 #include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/json_result.h"
@@ -52,15 +55,22 @@ show_configured(struct mu_tool *tool, const char *name)
 }
 
 static void
-print_node(const json_t *node)
+print_node(const json_t *node, struct mu_arena *arena)
 {
     const json_t *attributes = json_object_get(node, "attributes");
     const json_t *value;
     const char *key;
 
-    mu_output_format("%s(%lld): %s\n", mu_field_text(node, "name"),
-                     (long long)mu_field_number(node, "id"),
-                     mu_field_text(node, "state"));
+    if (mu_status_fold_is_remote(node)) {
+        mu_output_format("%s: %s, %s\n", mu_field_text(node, "name"), mu_field_text(node, "state"),
+                         mu_muster_status_remote(node, arena));
+    } else {
+        mu_output_format("%s(%lld): %s\n", mu_field_text(node, "name"),
+                         (long long)mu_field_number(node, "id"), mu_field_text(node, "state"));
+    }
+    if (mu_field_text(node, "connection_failure")) {
+        mu_output_format("\t(%s)\n", mu_field_text(node, "connection_failure"));
+    }
     json_object_foreach((json_t *)(uintptr_t)attributes, key, value)
     {
         mu_output_format("\t%s=%s\n", key, json_string_value(value));
@@ -96,7 +106,7 @@ mu_muster_node_show(struct mu_tool *tool, int argc, char **argv)
     } else if (!code && !mu_tool_answer(tool, json_incref(shown))) {
         json_array_foreach(shown, i, node)
         {
-            print_node(node);
+            print_node(node, &tool->arena);
         }
     }
     json_decref(shown);
@@ -137,6 +147,31 @@ local_name(struct mu_tool *tool, const char **ret_name)
     return code;
 }
 
+/* The node of a bundle's replica follows its bundle. */
+static int
+all_names(struct mu_tool *tool, const char **ret_names, size_t *ret_count)
+{
+    const struct mu_config *config;
+    struct mu_errbuf err = {0};
+    struct mu_cib_edit edit;
+    int code = mu_cib_edit_open(tool, false, &edit);
+
+    if (code) {
+        return code;
+    }
+    if (mu_config_read(&tool->arena, edit.doc, MU_CONFIG_LENIENT, &config, &err) < 0) {
+        mu_cib_edit_close(&edit);
+        return mu_tool_fail_errbuf(tool, "the configuration", &err);
+    }
+    for (uint32_t i = 0; i < config->nodes_count && *ret_count < MU_NODES_COUNT_MAX; i++) {
+        if (config->nodes[i].remote_kind != MU_REMOTE_KIND_BUNDLE || !config->nodes[i].is_implied) {
+            ret_names[(*ret_count)++] = config->nodes[i].name;
+        }
+    }
+    mu_cib_edit_close(&edit);
+    return MU_TOOL_OK;
+}
+
 /* The nodes that the words name: none means this one, --all all. */
 static int
 node_names(struct mu_tool *tool, int argc, char **argv, const char **ret_names,
@@ -156,24 +191,7 @@ node_names(struct mu_tool *tool, int argc, char **argv, const char **ret_names,
         return local_name(tool, &ret_names[0]);
     }
     if (is_all) {
-        struct mu_cib_edit edit;
-        const struct mu_doc_element *one;
-        int code = mu_cib_edit_open(tool, false, &edit);
-
-        if (code) {
-            return code;
-        }
-        one = mu_doc_root(edit.doc);
-        for (; one; one = mu_doc_walk(one, mu_doc_root(edit.doc))) {
-            const char *name = mu_doc_get(one, "uname");
-
-            if (mu_doc_is(one, "node") && name &&
-                *ret_count < MU_NODES_COUNT_MAX) {
-                ret_names[(*ret_count)++] = mu_arena_strdup(&tool->arena, name);
-            }
-        }
-        mu_cib_edit_close(&edit);
-        return MU_TOOL_OK;
+        return all_names(tool, ret_names, ret_count);
     }
     if (argc > MU_NODES_COUNT_MAX) {
         return mu_tool_usage(tool, "too many nodes: a cluster can have at most %d",
@@ -205,31 +223,6 @@ set_transient(struct mu_tool *tool, const char *const *nodes, size_t count,
     return MU_TOOL_OK;
 }
 
-/* Standby with an end is a set of its own, and takes the place of one
- * without; to end one is all that "online" then has to do. */
-static int
-change_standby(struct mu_cib_edit *edit, const struct node_change *change,
-               const char *node, struct mu_report *report)
-{
-    struct mu_edit_timed timed = {.kind = MU_EDIT_TIMED_STANDBY, .node = node};
-    struct mu_digest before = mu_doc_digest(mu_doc_root(edit->doc));
-    int error = mu_edit_timed(edit->doc, &timed, report);
-    bool was_timed =
-        !mu_digest_is_equal(before, mu_doc_digest(mu_doc_root(edit->doc)));
-    const char *old = mu_edit_get(edit->doc, node, MU_EDIT_PARAMS, "standby");
-    bool was_on = old && strcmp(old, "on") == 0;
-    bool was_set_elsewhere = was_timed || (change->was_transient && !old);
-
-    if (!error &&
-        (was_on || (!change->until && (change->is_on || !was_set_elsewhere)))) {
-        error = mu_edit_node_standby(edit->doc, node,
-                                     change->is_on && !change->until, report);
-    }
-    timed.until = change->until;
-    return error || !change->until ? error
-                                   : mu_edit_timed(edit->doc, &timed, report);
-}
-
 static int
 change_nodes(struct mu_cib_edit *edit, void *context)
 {
@@ -238,32 +231,27 @@ change_nodes(struct mu_cib_edit *edit, void *context)
     int error = 0;
 
     mu_report_init(&report, &edit->tool->arena);
-    for (size_t i = 0; i < change->nodes_count && !error; i++) {
-        switch (change->kind) {
-        case CHANGE_STANDBY:
-            error = change_standby(edit, change, change->nodes[i], &report);
-            break;
-        case CHANGE_MAINTENANCE:
-            error = mu_edit_timed(
-                edit->doc,
-                &(struct mu_edit_timed){.kind = MU_EDIT_TIMED_MAINTENANCE,
-                                        .node = change->nodes[i]},
-                &report);
-            error = error
-                        ? error
-                        : mu_edit_node_maintenance(edit->doc, change->nodes[i],
-                                                   change->is_on, &report);
-            break;
-        case CHANGE_ATTRIBUTE:
-            error = mu_edit_node(edit->doc, change->nodes[i],
-                                 &(struct mu_edit_value){
-                                     change->set, change->name, change->value},
-                                 &report);
-            break;
-        case CHANGE_DELETE:
-            error = mu_edit_node_delete(edit->doc, change->nodes[i], &report);
-            break;
-        }
+    switch (change->kind) {
+    case CHANGE_STANDBY:
+    case CHANGE_MAINTENANCE:
+        error = mu_edit_nodes_switch(
+            edit->doc,
+            &(struct mu_edit_switch){.nodes = change->nodes,
+                                     .nodes_count = change->nodes_count,
+                                     .is_maintenance = change->kind == CHANGE_MAINTENANCE,
+                                     .is_on = change->is_on,
+                                     .until = change->until,
+                                     .was_transient = change->was_transient},
+            &report);
+        break;
+    case CHANGE_ATTRIBUTE:
+        error = mu_edit_node(edit->doc, change->nodes[0],
+                             &(struct mu_edit_value){change->set, change->name, change->value},
+                             &report);
+        break;
+    case CHANGE_DELETE:
+        error = mu_edit_node_delete(edit->doc, change->nodes[0], &report);
+        break;
     }
     mu_diagnostic_report(edit->tool, NULL, "", &report, error != 0);
     for (size_t i = 0; i < change->nodes_count && !error && change->value;
@@ -273,22 +261,27 @@ change_nodes(struct mu_cib_edit *edit, void *context)
     return error ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
 
-/* Tells whether all 'nodes' have a transient standby attribute. A user who may end that
- * might not be allowed to write the configuration. */
-static bool
-have_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t count)
+/* Ends transient standby, and tells whether all 'nodes' had it. A user who may end that might
+ * not be allowed to write the configuration. Remote nodes without it cost no request. */
+static int
+end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t count,
+                      bool *ret_had_all)
 {
     json_t *answer = NULL;
-    bool have = mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &answer) == 0;
+    int code = MU_TOOL_OK;
 
-    for (size_t i = 0; i < count && have; i++) {
-        const json_t *node =
-            mu_field_find(json_object_get(answer, "nodes"), "name", nodes[i]);
+    *ret_had_all = mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &answer) == 0;
+    for (size_t i = 0; i < count && !code; i++) {
+        const json_t *node = mu_field_find(json_object_get(answer, "nodes"), "name", nodes[i]);
+        bool has = mu_field_text(json_object_get(node, "attributes"), "standby") != NULL;
 
-        have = mu_field_text(json_object_get(node, "attributes"), "standby") != NULL;
+        *ret_had_all &= has;
+        if (has || (node ? !mu_status_fold_is_remote(node) : count == 1)) {
+            code = set_transient(tool, &nodes[i], 1, "standby", NULL);
+        }
     }
     json_decref(answer);
-    return have;
+    return code;
 }
 
 /* Standby for good is in the configuration, until the next start of the
@@ -330,8 +323,7 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
         return code ? code : mu_client_settle(tool);
     }
     if (!tool->file && !is_on && !tool->is_dry_run) {
-        was_transient = have_transient_standby(tool, names, count);
-        code = set_transient(tool, names, count, "standby", NULL);
+        code = end_transient_standby(tool, names, count, &was_transient);
     }
     change = (struct node_change){.kind = CHANGE_STANDBY,
                                   .nodes = names,
@@ -366,6 +358,7 @@ warn_unfenceable(struct mu_tool *tool, const char *name)
         node = mu_state_find_node_by_name(state, name);
     }
     if (node && node->state != MU_NODE_STATE_DOWN &&
+        (mu_state_is_voter(node) || node->remote.kind == MU_REMOTE_KIND_REMOTE) &&
         mu_fence_ways(state, node->id, &tool->arena, &ways) == 0) {
         mu_tool_warn(tool,
                      "no fence device can fence node \"%s\"; the request stays pending, and "
@@ -442,7 +435,7 @@ show_attribute(struct mu_tool *tool, const char *node, const char *name,
     if (code) {
         return code;
     }
-    value = mu_edit_get(edit.doc, node, set, name);
+    value = mu_edit_get_of_node(edit.doc, node, set, name);
     if (value) {
         mu_json_result_value(tool, "nodes", name, value);
     } else {

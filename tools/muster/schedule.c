@@ -103,6 +103,27 @@ mu_schedule_is_started(const json_t *instance)
 }
 
 const char *
+mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node)
+{
+    static const char cleanup[] = "muster resource cleanup ";
+    const json_t *problem;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "problems"), i, problem)
+    {
+        const char *what = mu_field_text(problem, "what");
+        const char *command = mu_field_text(problem, "clear");
+
+        if (what && command && mu_text_is_instance(what, id) &&
+            (!node || mu_field_is(problem, "node", node)) &&
+            strncmp(command, cleanup, strlen(cleanup)) == 0) {
+            return command;
+        }
+    }
+    return NULL;
+}
+
+const char *
 mu_schedule_time_text(struct mu_tool *tool, int64_t at_s, int32_t offset_s)
 {
     static const char *const weekdays[] = {"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};

@@ -29,6 +29,10 @@ const json_t *mu_schedule_find_instance(const json_t *status, const char *id, co
 /* Tells whether such an entry, which may be null, is started and has not failed. */
 bool mu_schedule_is_started(const json_t *instance);
 
+/* Returns the command that clears a failure of schedule 'id' on 'node' (null: on any node), or
+ * null if there is none. */
+const char *mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node);
+
 /* Returns "Sun 2026-12-27 02:30:00 +01:00" for a clock that is 'offset_s' ahead of UTC. */
 const char *mu_schedule_time_text(struct mu_tool *tool, int64_t at_s, int32_t offset_s);
 

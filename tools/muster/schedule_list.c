@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "api/schedule_request.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "model/params.h"
+#include "model/series_name.h"
 #include "show/show.h"
 #include "sys/zone.h"
 #include "tools/common/client.h"
@@ -33,6 +33,7 @@ struct entry {
     const json_t *series;
     const json_t *job; /* Waiting or running. */
     const char *overdue;
+    bool has_failure; /* It is not cleaned up, and no user has stopped the schedule. */
     const char *invalid; /* Why 'schedule' could not be read. */
     struct mu_schedule schedule;
     int64_t next_ms; /* 0: none, or unknown. */
@@ -48,7 +49,8 @@ state_of(const struct listing *listing, const struct entry *entry)
         return "overdue";
     }
     if (!mu_schedule_is_started(entry->instance)) {
-        return mu_field_is_true(entry->instance, "failed") ? "failed" : "stopped";
+        return mu_field_is_true(entry->instance, "failed") || entry->has_failure ? "failed"
+                                                                                 : "stopped";
     }
     if (entry->job) {
         return mu_field_is(entry->job, "state", "running") ? "running" : "waiting";
@@ -127,7 +129,7 @@ entry_add(const struct listing *listing, uint32_t resource, const char *clone_no
 {
     struct mu_tool *tool = listing->tool;
     const char *id = listing->config->resources[resource].id;
-    const char *name = mu_schedule_request_series(&tool->arena, id, clone_node ? clone_node : "");
+    const char *name = mu_series_name_join(&tool->arena, id, clone_node ? clone_node : "");
     struct entry entry = {
         .place = {.config = listing->config, .resource = resource, .now_ms = mu_tool_now_ms()},
         .name = name,
@@ -138,7 +140,9 @@ entry_add(const struct listing *listing, uint32_t resource, const char *clone_no
             mu_field_find(json_object_get(listing->status, "schedules"), "name", name), "overdue"),
     };
 
-    if (clone_node && !entry.instance && !entry.series) {
+    entry.has_failure = !mu_field_is(entry.instance, "target_role", "Stopped") &&
+                        mu_schedule_find_cleanup(listing->status, id, clone_node);
+    if (clone_node && !entry.instance && !entry.series && !entry.has_failure) {
         return;
     }
     entry.node = json_string_value(json_array_get(json_object_get(entry.instance, "nodes"), 0));
@@ -252,19 +256,19 @@ static int
 argument_add(const struct listing *listing, const char *argument)
 {
     struct mu_tool *tool = listing->tool;
-    const char *at = strchr(argument, '@');
-    const char *name = mu_arena_strndup(&tool->arena, argument, strcspn(argument, "@"));
+    const struct mu_series_name name = mu_series_name_split(argument);
     size_t count = json_array_size(listing->rows);
     const json_t *node;
     uint32_t resource;
-    int code = mu_schedule_find(tool, listing->config, name, &resource);
+    int code = mu_schedule_find(tool, listing->config, name.resource, &resource);
 
     if (code) {
         return code;
     }
-    node = at ? mu_field_find_any_case(json_object_get(listing->status, "nodes"), "name", at + 1)
-              : NULL;
-    if (!at) {
+    node = name.node ? mu_field_find_any_case(json_object_get(listing->status, "nodes"), "name",
+                                              name.node)
+                     : NULL;
+    if (!name.node) {
         schedule_add(listing, resource);
     } else if (node && mu_schedule_is_cloned(listing->config, resource)) {
         entry_add(listing, resource, mu_field_text(node, "name"));
@@ -272,7 +276,7 @@ argument_add(const struct listing *listing, const char *argument)
     return json_array_size(listing->rows) > count
                ? MU_TOOL_OK
                : mu_tool_fail(tool, "schedule \"%s\" not found; run \"muster schedule list %s\"",
-                              argument, name);
+                              argument, name.resource);
 }
 
 static int

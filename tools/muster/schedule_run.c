@@ -6,6 +6,7 @@
 
 #include "api/schedule_request.h"
 #include "base/text.h"
+#include "model/series_name.h"
 #include "sys/nss.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
@@ -52,6 +53,31 @@ overlap_check(struct mu_tool *tool, const char *series)
                         series, job, job);
 }
 
+static int
+not_started_fail(const struct run *run)
+{
+    const json_t *instance = mu_schedule_find_instance(run->status, run->id, NULL);
+    const char *node = json_string_value(json_array_get(json_object_get(instance, "nodes"), 0));
+    const char *cleanup = mu_schedule_find_cleanup(run->status, run->id, NULL);
+    struct mu_arena *arena = &run->tool->arena;
+    const char *cause = "it is not started on any node";
+    const char *remedy = mu_text_make(arena, "run \"muster why %s\"", run->id);
+
+    if (node && mu_field_is(instance, "state", "unknown")) {
+        cause = mu_text_make(arena, "its state on node \"%s\" is unknown", node);
+        remedy = "see \"muster status\" and wait until that node is back or fenced";
+    } else if (mu_field_is(instance, "target_role", "Stopped")) {
+        remedy = mu_text_make(arena, "run \"muster resource start %s\"", run->id);
+    } else if (cleanup) {
+        cause = "it has failed";
+        remedy = mu_text_make(arena, "fix the cause that \"muster status\" shows and run \"%s\"",
+                              cleanup);
+    }
+    return mu_tool_fail(run->tool,
+                        "cannot run schedule \"%s\": %s; %s, or choose a node with --node", run->id,
+                        cause, remedy);
+}
+
 /* Adds the request for the instance on 'node', which is null if no node is involved. */
 static int
 request_add(struct run *run, const struct mu_status_node *node)
@@ -72,10 +98,7 @@ request_add(struct run *run, const struct mu_status_node *node)
         return mu_tool_fail(tool, "cannot run schedule \"%s\": %s", run->id, invalid);
     }
     if (!node && !schedule.is_anywhere) {
-        return mu_tool_fail(tool,
-                            "cannot run schedule \"%s\": it is not started on any node; run "
-                            "\"muster resource start %s\", or choose a node with --node",
-                            run->id, run->id);
+        return not_started_fail(run);
     }
     if (!mu_nss_find_user(schedule.user, &user)) {
         return mu_tool_fail(tool,
@@ -156,22 +179,20 @@ static int
 run_init(struct run *run, const char *argument)
 {
     struct mu_tool *tool = run->tool;
-    const char *at = strchr(argument, '@');
+    const struct mu_series_name name = mu_series_name_split(argument);
     const char *node = mu_arguments_text(tool, "--node");
     int code = mu_snapshot_get(tool, &run->snapshot);
 
-    if (!code && at && node) {
+    if (!code && name.node && node) {
         code = mu_tool_usage(tool, "\"%s\" already names a node; omit --node", argument);
     }
     code = code ? code
-                : mu_schedule_find(tool, run->snapshot->config,
-                                   mu_arena_strndup(&tool->arena, argument, strcspn(argument, "@")),
-                                   &run->resource);
+                : mu_schedule_find(tool, run->snapshot->config, name.resource, &run->resource);
     code = code ? code : mu_client_ask(tool, json_pack("{s:s}", "request", "status"), &run->status);
     if (code) {
         return code;
     }
-    node = at ? at + 1 : node;
+    node = name.node ? name.node : node;
     run->id = run->snapshot->config->resources[run->resource].id;
     if (node) {
         run->node = mu_field_text(

@@ -11,6 +11,7 @@
 #include "tools/common/client.h"
 #include "tools/common/error.h"
 #include "tools/common/lease_preview.h"
+#include "tools/common/local_daemon.h"
 #include "tools/common/no_primary.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
@@ -24,7 +25,8 @@ service_control(struct mu_tool *tool, int argc, char **argv)
 {
     const char *verb = tool->datum;
     bool is_leaving = strcmp(verb, "stop") == 0 || strcmp(verb, "restart") == 0;
-    const char *const systemctl[] = {"systemctl", verb, "musterd", NULL};
+    const char *unit = mu_local_daemon_name();
+    const char *const systemctl[] = {"systemctl", verb, unit, NULL};
     int code = MU_TOOL_OK;
 
     if (mu_arguments_has(tool, "--all")) {
@@ -43,19 +45,19 @@ service_control(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (tool->is_dry_run) {
-        const char *consequence = strcmp(verb, "stop") == 0 ? mu_lease_preview_stop(tool) : NULL;
+        const char *consequence = strcmp(verb, "stop") == 0 && !mu_local_daemon_is_remote()
+                                      ? mu_lease_preview_stop(tool)
+                                      : NULL;
 
-        mu_output_format("systemctl %s musterd\n", verb);
+        mu_output_format("systemctl %s %s\n", verb, unit);
         if (consequence) {
             mu_tool_warn(tool, "%s", consequence);
         }
         return MU_TOOL_OK;
     }
     if (mu_spawn_run(&(struct mu_spawn){.argv = systemctl}, MU_SPAWN_NO_TIMEOUT) != 0) {
-        return mu_tool_fail(tool,
-                            "\"systemctl %s musterd\" failed; run \"systemctl "
-                            "status musterd\"",
-                            verb);
+        return mu_tool_fail(tool, "\"systemctl %s %s\" failed; run \"systemctl status %s\"", verb,
+                            unit, unit);
     }
     if (tool->is_waiting && strstr(verb, "start")) {
         code = startup_wait(tool, 0, argv);
@@ -101,8 +103,9 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
     }
     return mu_tool_fail(tool,
                         "timed out after %lld s waiting for the cluster to "
-                        "start; run \"systemctl status musterd corosync\"",
-                        (long long)(wait_ms / 1000));
+                        "start; run \"systemctl status %s\"",
+                        (long long)(wait_ms / 1000),
+                        mu_local_daemon_is_remote() ? mu_local_daemon_name() : "musterd corosync");
 }
 
 int

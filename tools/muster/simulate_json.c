@@ -268,8 +268,14 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
     json_t *until = json_array();
 
     json_object_set_new(out, "id", json_integer(id));
-    set(out, "kind", kinds[action->kind]);
-    action_task_json(out, action);
+    if (mu_plan_is_implied_fencing(action)) {
+        set(out, "kind", kinds[MU_ACTION_FENCE]);
+        set(out, "task", mu_plan_task_name(action->task));
+        json_object_set_new(out, "implied", json_true());
+    } else {
+        set(out, "kind", kinds[action->kind]);
+        action_task_json(out, action);
+    }
     if (action->node != MU_PLAN_NONE) {
         set(out, "node", snapshot->status->nodes[action->node].name);
     }

@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "sched/intent.h"
+#include "tools/common/line_fold.h"
 #include "tools/common/output.h"
 #include "tools/muster/simulate.h"
 #include "whatif/audit.h"
@@ -174,7 +176,7 @@ static bool
 has_member(const struct mu_snapshot *snapshot)
 {
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        if (snapshot->status->nodes[i].is_member) {
+        if (snapshot->status->nodes[i].is_member && !snapshot->status->nodes[i].is_remote) {
             return true;
         }
     }
@@ -308,8 +310,7 @@ waiting_tell(const struct step *step, json_t *waiting)
             place->is_removed || !place->reason || top == MU_PLAN_NONE) {
             continue;
         }
-        top = mu_config_outermost(config, top);
-        if (config->resources[top].kind == MU_RESOURCE_CLONE &&
+        if (mu_intent_has_copies(config, top) &&
             !is_active(step->first, place->index, &node, &role)) {
             continue;
         }
@@ -333,6 +334,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     json_t *changes = steps ? json_array() : NULL;
     json_t *waiting = steps ? json_array() : NULL;
     const struct mu_plan *plan;
+    struct mu_text_buffer text;
 
     step.actions = steps ? json_array() : NULL;
     step.downtime = steps ? json_array() : NULL;
@@ -352,6 +354,8 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     if (!steps && simulation->resets) {
         mu_output_format("  %s\n", simulation->resets);
     }
+    mu_text_buffer_init(&text, &simulation->tool->arena);
+    mu_output_divert(&text);
     step.first = plan;
     for (unsigned round = 0; round < ROUNDS_MAX && !is_quiet(plan); round++) {
         if (round > 0 && is_quiet(mu_plan_without(&simulation->tool->arena, plan,
@@ -371,6 +375,8 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     changes_tell(&step, changes);
     waiting_tell(&step, waiting);
     blocked_tell(&step, waiting);
+    mu_output_divert(NULL);
+    mu_line_fold_print(simulation->tool, simulation->snapshot->status, text.data);
     if (steps) {
         (void)json_array_append_new(
             steps,

@@ -15,6 +15,7 @@
 #include "tools/common/capture.h"
 #include "tools/common/client.h"
 #include "tools/common/load_text.h"
+#include "tools/common/status_fold.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/top_action.h"
 #include "tools/muster/top_view.h"
@@ -41,6 +42,8 @@ struct top {
     struct mu_top_view view;
     struct mu_top_view_input input;
     json_t *status;
+    json_t *folded;   /* Null for a small cluster; see status_fold.h. */
+    bool is_unfolded; /* The user has opened a summary. */
     json_t *plan;
     json_t *events;
     char *item;    /* On the heap: name on the screen of one thing. */
@@ -110,6 +113,27 @@ ask(struct top *top, const char *name)
     return result;
 }
 
+/* Takes the reference to 'status'. */
+static void
+status_set(struct top *top, json_t *status)
+{
+    struct mu_arena arena;
+
+    json_decref(top->status);
+    json_decref(top->folded);
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    top->status = status;
+    top->folded = mu_status_fold(status, &arena);
+    mu_arena_done(&arena);
+}
+
+static void
+input_update(struct top *top)
+{
+    top->input.status = top->status;
+    top->input.folded = top->is_unfolded ? NULL : top->folded;
+}
+
 /* Asks for all that the screen shows; connects first when that is needed. */
 static void
 fetch(struct top *top)
@@ -147,9 +171,8 @@ fetch(struct top *top)
         lose(top);
         return;
     }
-    json_decref(top->status);
+    status_set(top, status);
     json_decref(top->plan);
-    top->status = status;
     top->plan = plan;
     top->fetched_ms = mu_tool_now_ms();
     top->input.trouble = NULL;
@@ -166,7 +189,7 @@ draw(struct top *top)
     getmaxyx(stdscr, height, width);
     top->view.height = height > 0 ? (unsigned)height : 1;
     top->view.width = width > 0 ? (unsigned)width : 1;
-    top->input.status = top->status;
+    input_update(top);
     top->input.plan = top->plan;
     top->input.events = top->events;
     top->input.reasons = top->reasons;
@@ -232,9 +255,10 @@ enter(struct top *top)
     enum mu_top_view_screen screen;
     const char *name;
 
-    top->input.status = top->status;
+    input_update(top);
     name = mu_top_view_selected(&top->input, &top->view, &screen);
-    if (!name) {
+    if (!name || screen == MU_TOP_VIEW_MAIN) {
+        top->is_unfolded |= name != NULL;
         return;
     }
     free(top->item);
@@ -275,7 +299,7 @@ action_propose(struct top *top, int key)
     const struct mu_top_action *action;
     const char *name;
 
-    top->input.status = top->status;
+    input_update(top);
     name = mu_top_view_selected(&top->input, &top->view, &screen);
     action = name ? mu_top_action_find(key, screen) : NULL;
     if (!action) {
@@ -330,6 +354,7 @@ take_key(struct top *top, int key)
     case ESCAPE:
     case KEY_LEFT:
     case KEY_BACKSPACE:
+        top->is_unfolded &= !is_main;
         view->screen = MU_TOP_VIEW_MAIN;
         view->first = 0;
         break;
@@ -407,7 +432,8 @@ turn(struct top *top)
 int
 mu_muster_top_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct top top = {.tool = tool, .view.is_ascii = tool->is_ascii};
+    struct top top = {
+        .tool = tool, .is_unfolded = tool->is_full, .view.is_ascii = tool->is_ascii};
 
     if (mu_client_refuse_file(tool)) {
         return MU_TOOL_FAILED;
@@ -426,6 +452,7 @@ mu_muster_top_run(struct mu_tool *tool, int argc, char **argv)
     (void)endwin();
     mu_connection_close(top.ipc);
     json_decref(top.status);
+    json_decref(top.folded);
     json_decref(top.plan);
     json_decref(top.events);
     free(top.item);

@@ -9,6 +9,7 @@
 #include "tools/common/load_text.h"
 #include "tools/common/muster_status.h"
 #include "tools/common/self_fencing_text.h"
+#include "tools/common/status_fold.h"
 #include "tools/muster/top_action.h"
 
 enum {
@@ -17,6 +18,7 @@ enum {
     NAME_WIDTH_MAX = 28,
     CELL_WIDTH_MAX = 12,
     GRID_NODES_MAX = 32,
+    PLACES_WIDTH = 30,
     BAR_WIDTH = 10,
     TALL = 18, /* Lines from which on events are shown. */
 };
@@ -28,6 +30,9 @@ struct screen {
     struct mu_top_view_lines *out;
     MU_VEC(struct mu_top_view_line) rows; /* Of the scrolled part. */
     int64_t now_ms;
+    const json_t *listed; /* The status whose entries the main screen lists. */
+    unsigned name_width;
+    unsigned cell_width; /* 0: there are too many nodes for a grid. */
 };
 
 /* Cuts a text to a number of columns, and takes control characters out: what
@@ -86,7 +91,7 @@ add_header(struct screen *screen)
     const char *name = mu_field_text(cluster, "name");
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *armed = mu_self_fencing_text_count(status, screen->arena);
-    size_t problems = json_array_size(json_object_get(status, "problems"));
+    size_t problems = json_array_size(json_object_get(screen->listed, "problems"));
     struct mu_text_buffer text;
 
     if (screen->input->trouble) {
@@ -99,6 +104,9 @@ add_header(struct screen *screen)
         screen->view->is_ascii ? "*" : "●", health ? health : "unknown",
         mu_muster_status_is_at_risk(status) ? " but at risk" : "",
         mu_muster_status_quorum(status, "NO QUORUM", screen->arena));
+    if (mu_field_is_true(cluster, "remote_fencing_paused")) {
+        mu_text_buffer_add(&text, "   FENCING PAUSED");
+    }
     if (json_is_integer(json_object_get(cluster, "tolerates"))) {
         int64_t count = mu_field_number(cluster, "tolerates");
 
@@ -116,7 +124,7 @@ add_header(struct screen *screen)
     }
     if (problems > 0) {
         const json_t *first =
-            json_array_get(json_object_get(status, "problems"), 0);
+            json_array_get(json_object_get(screen->listed, "problems"), 0);
 
         mu_text_buffer_add(&text, "   %zu problem%s: %s: %s", problems,
                            problems == 1 ? "" : "s", word_of(first, "what"),
@@ -170,9 +178,8 @@ pad(struct screen *screen, const char *text, unsigned width)
 static unsigned
 name_width(const struct screen *screen)
 {
-    const json_t *resources =
-        json_object_get(screen->input->status, "resources");
-    const json_t *nodes = json_object_get(screen->input->status, "nodes");
+    const json_t *resources = json_object_get(screen->listed, "resources");
+    const json_t *nodes = json_object_get(screen->listed, "nodes");
     unsigned width = 8;
     const json_t *one;
     size_t i;
@@ -210,11 +217,15 @@ add_node_row(struct screen *screen, const json_t *node)
                 : MU_TABLE_PLAIN,
             mu_text_make(
                 screen->arena, "%s%s  %3d resources  %s%s%s%s%s",
-                pad(screen, mu_field_text(node, "name"), name_width(screen)),
+                pad(screen, mu_field_text(node, "name"), screen->name_width),
                 pad(screen, state ? state : "?", CELL_WIDTH_MAX),
                 (int)json_integer_value(json_object_get(node, "resources")),
                 load && is_online ? mu_text_make(screen->arena, "%s  ", load) : "",
-                mu_field_is_true(node, "coordinator") ? "coordinator  " : "",
+                mu_field_is_true(node, "coordinator") ? "coordinator  "
+                : mu_status_fold_is_remote(node)
+                    ? mu_text_make(screen->arena, "%s  ",
+                                   mu_muster_status_remote(node, screen->arena))
+                    : "",
                 since ? "since " : "", since ? since : "",
                 reason ? mu_text_make(screen->arena, "  %s", reason) : ""));
 }
@@ -239,6 +250,9 @@ note_of(struct screen *screen, const json_t *resource)
     if (reason) {
         mu_text_buffer_add(&text, "%s%s", text.length ? ", " : "", reason);
     }
+    if (mu_field_text(resource, "names") && text.length > 0) {
+        mu_text_buffer_add(&text, "; %s", mu_field_text(resource, "names"));
+    }
     return text.data;
 }
 
@@ -246,8 +260,7 @@ note_of(struct screen *screen, const json_t *resource)
 static unsigned
 depth_of(const struct screen *screen, const json_t *resource)
 {
-    const json_t *resources =
-        json_object_get(screen->input->status, "resources");
+    const json_t *resources = json_object_get(screen->listed, "resources");
     const char *parent = mu_field_text(resource, "parent");
 
     if (!parent) {
@@ -301,6 +314,9 @@ cell_width(const struct screen *screen)
     const json_t *one;
     size_t i;
 
+    if (count > GRID_NODES_MAX || screen->input->folded) {
+        return 0;
+    }
     json_array_foreach(nodes, i, one)
     {
         unsigned length = mu_table_length(mu_field_text(one, "name")) + 2;
@@ -312,6 +328,24 @@ cell_width(const struct screen *screen)
         width = room / (unsigned)count;
     }
     return width < 2 ? 2 : width;
+}
+
+/* Replaces the cells of the grid with the state and the nodes. */
+static const char *
+places_of(struct screen *screen, const json_t *resource)
+{
+    const json_t *nodes = json_object_get(resource, "nodes");
+    const char *first = json_string_value(json_array_get(nodes, 0));
+    const char *places = mu_field_text(resource, "places");
+
+    if (!places) {
+        places = first && json_array_size(nodes) > 1
+                     ? mu_text_make(screen->arena, "%s +%zu", first, json_array_size(nodes) - 1)
+                     : first;
+    }
+    return mu_text_make(screen->arena, "%s%s",
+                        pad(screen, word_of(resource, "state"), CELL_WIDTH_MAX),
+                        pad(screen, places ? places : "-", PLACES_WIDTH));
 }
 
 static void
@@ -330,16 +364,16 @@ add_resource_row(struct screen *screen, const json_t *resource)
                            mu_text_make(screen->arena, "%*s%s",
                                         (int)depth_of(screen, resource) * 2, "",
                                         word_of(resource, "id")),
-                           name_width(screen)));
+                           screen->name_width));
+    if (screen->cell_width == 0) {
+        mu_text_buffer_add(&text, "%s", places_of(screen, resource));
+        nodes = NULL;
+    }
     json_array_foreach(nodes, i, node)
     {
-        if (i < GRID_NODES_MAX) {
-            mu_text_buffer_add(
-                &text, "%s",
-                pad(screen,
-                    cell_of(screen, resource, mu_field_text(node, "name")),
-                    cell_width(screen)));
-        }
+        mu_text_buffer_add(&text, "%s",
+                           pad(screen, cell_of(screen, resource, mu_field_text(node, "name")),
+                               screen->cell_width));
     }
     mu_text_buffer_add(&text, "%s%s", pad(screen, since ? since : "-", 6),
                        note ? note : "");
@@ -362,14 +396,16 @@ add_grid_head(struct screen *screen)
     size_t i;
 
     mu_text_buffer_init(&text, screen->arena);
-    mu_text_buffer_add(&text, "%s", pad(screen, "NAME", name_width(screen)));
+    mu_text_buffer_add(&text, "%s", pad(screen, "NAME", screen->name_width));
+    if (screen->cell_width == 0) {
+        mu_text_buffer_add(&text, "%s%s", pad(screen, "STATE", CELL_WIDTH_MAX),
+                           pad(screen, "NODE", PLACES_WIDTH));
+        nodes = NULL;
+    }
     json_array_foreach(nodes, i, node)
     {
-        if (i < GRID_NODES_MAX) {
-            mu_text_buffer_add(
-                &text, "%s",
-                pad(screen, mu_field_text(node, "name"), cell_width(screen)));
-        }
+        mu_text_buffer_add(&text, "%s",
+                           pad(screen, mu_field_text(node, "name"), screen->cell_width));
     }
     mu_text_buffer_add(&text, "SINCE NOTE");
     line_add(screen, MU_TABLE_BOLD, text.data);
@@ -505,9 +541,8 @@ add_foot(struct screen *screen, const char *keys)
 static void
 build_main(struct screen *screen)
 {
-    const json_t *nodes = json_object_get(screen->input->status, "nodes");
-    const json_t *resources =
-        json_object_get(screen->input->status, "resources");
+    const json_t *nodes = json_object_get(screen->listed, "nodes");
+    const json_t *resources = json_object_get(screen->listed, "resources");
     const json_t *flights = json_object_get(screen->input->plan, "flights");
     size_t flying = json_array_size(flights);
     unsigned events = screen->view->height >= TALL ? EVENTS_SHOWN_MAX : 0;
@@ -758,6 +793,9 @@ mu_top_view_build(struct mu_arena *arena, const struct mu_top_view_input *input,
         screen.now_ms = 0;
     }
     screen.now_ms += input->elapsed_ms;
+    screen.listed = input->folded ? input->folded : input->status;
+    screen.name_width = name_width(&screen);
+    screen.cell_width = cell_width(&screen);
     add_header(&screen);
     switch (view->screen) {
     case MU_TOP_VIEW_MAIN:
@@ -787,15 +825,16 @@ mu_top_view_selected(const struct mu_top_view_input *input,
                      const struct mu_top_view *view,
                      enum mu_top_view_screen *ret_screen)
 {
-    const json_t *nodes = json_object_get(input->status, "nodes");
-    const json_t *resources = json_object_get(input->status, "resources");
+    const json_t *listed = input->folded ? input->folded : input->status;
+    const json_t *nodes = json_object_get(listed, "nodes");
     size_t count = json_array_size(nodes);
+    bool is_node = view->selected < count;
+    const json_t *row =
+        is_node ? json_array_get(nodes, view->selected)
+                : json_array_get(json_object_get(listed, "resources"), view->selected - count);
 
-    if (view->selected < count) {
-        *ret_screen = MU_TOP_VIEW_NODE;
-        return mu_field_text(json_array_get(nodes, view->selected), "name");
-    }
-    *ret_screen = MU_TOP_VIEW_RESOURCE;
-    return mu_field_text(json_array_get(resources, view->selected - count),
-                         "id");
+    *ret_screen = json_object_get(row, "folded") ? MU_TOP_VIEW_MAIN
+                  : is_node                      ? MU_TOP_VIEW_NODE
+                                                 : MU_TOP_VIEW_RESOURCE;
+    return mu_field_text(row, is_node ? "name" : "id");
 }

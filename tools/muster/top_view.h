@@ -29,6 +29,7 @@ enum mu_top_view_screen {
 /* What is known; members may be null. */
 struct mu_top_view_input {
     const json_t *status;
+    const json_t *folded; /* What the main screen shows instead; see status_fold.h. */
     const json_t *plan;
     const json_t *events; /* Array of notes, oldest first. */
     const char *reasons;  /* Why the resource of the screen is where it is; what
@@ -66,7 +67,7 @@ void mu_top_view_build(struct mu_arena *arena,
                        struct mu_top_view_lines *ret_lines);
 
 /* Returns the name in the selected row of the main screen, or null, and which
- * screen tells of it. */
+ * screen tells of it: the main screen if the row is a summary. */
 const char *mu_top_view_selected(const struct mu_top_view_input *input,
                                  const struct mu_top_view *view,
                                  enum mu_top_view_screen *ret_screen);

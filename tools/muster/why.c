@@ -10,10 +10,12 @@
 #include "base/limits.h"
 #include "base/phrase.h"
 #include "explain/why.h"
+#include "explain/why_bundle.h"
 #include "model/names.h"
 #include "sched/node_state.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
+#include "tools/common/line_fold.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
@@ -272,7 +274,8 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
     /* What is about all nodes comes first. */
     write_node(answer, instance, MU_PLAN_NONE, &table, nodes);
     for (uint32_t node = 0; node < nodes_count; node++) {
-        if (answer->node == MU_PLAN_NONE || answer->node == node) {
+        if (answer->node == MU_PLAN_NONE ? !mu_why_bundle_obstacle(&answer->why, instance, node)
+                                         : answer->node == node) {
             bool is_folded = nodes_count > NODES_SHOWN_MAX &&
                              !answer->tool->is_full &&
                              is_dull(answer, instance, node);
@@ -336,7 +339,8 @@ write_cost(struct answer *answer, const char *id, json_t *object)
     for (uint32_t i = 0; i < audit->events_count; i++) {
         const struct mu_audit_outcome *outcome;
 
-        if (audit->events[i].kind != MU_AUDIT_NODE) {
+        if (audit->events[i].kind != MU_AUDIT_NODE ||
+            (audit->remotes.is_tried[audit->events[i].first] && !audit->remotes.has_pairs)) {
             continue;
         }
         outcome = mu_audit_run(arena, audit, audit->events[i]);
@@ -888,18 +892,13 @@ check_words(struct answer *answer, int argc, char **argv,
     return MU_TOOL_OK;
 }
 
-/* What is read and kept only has no place in a plan. */
+/* What the scheduler leaves alone has no place in a plan. */
 static void
 answer_kept(struct answer *answer, uint32_t resource)
 {
-    uint32_t top = mu_config_outermost(answer->config, resource);
     const char *id = answer->config->resources[resource].id;
-    const char *sentence = mu_text_make(
-        &answer->tool->arena,
-        "does not run: %s are not supported; run \"muster verify\" for details",
-        answer->config->resources[top].kind == MU_RESOURCE_BUNDLE
-            ? "bundles"
-            : "remote nodes");
+    const char *sentence = "does not run: the cluster cannot start it as it is defined, or until "
+                           "every node is upgraded; run \"muster status\" for details";
 
     mu_text_buffer_add(&answer->text, "%s %s\n", id, sentence);
     (void)json_array_append_new(answer->json,
@@ -959,10 +958,12 @@ answer_words(struct answer *answer, int argc, char **argv)
     }
     code = check_words(answer, argc, argv, &resource);
     answer->is_about_one = true;
-    if (!code && answer->config->resources[resource].is_only_kept) {
-        answer_kept(answer, resource);
-    } else if (!code) {
+    if (!code) {
         answer_resource(answer, resource);
+    }
+    if (!code && answer->config->resources[resource].is_only_kept &&
+        json_array_size(answer->json) == 0) {
+        answer_kept(answer, resource);
     }
     return code;
 }
@@ -975,7 +976,7 @@ print_answer(struct answer *answer)
         mu_field_text(json_object_get(status_get(answer), "cluster"), "waiting_for");
 
     if (!awaited) {
-        mu_output_print(answer->text.data ? answer->text.data : "");
+        mu_line_fold_print(answer->tool, answer->snapshot->status, answer->text.data);
         return;
     }
     mu_output_format("the cluster has not started%s%s\n"

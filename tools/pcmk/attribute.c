@@ -587,6 +587,20 @@ mu_pcmk_attribute_run(struct mu_tool *tool, int argc, char **argv)
                                        : "crm_config");
 }
 
+/* A remote node cannot change the configuration, where permanent attributes are. */
+static bool
+is_on_remote_node(struct mu_tool *tool)
+{
+    json_t *nodes = NULL;
+    const char *kind = tool->file || mu_pcmk_nodes(tool, &nodes)
+                           ? NULL
+                           : mu_field_text(mu_pcmk_find_node(nodes, NULL), "kind");
+    bool is_remote = kind && strcmp(kind, "member") != 0;
+
+    json_decref(nodes);
+    return is_remote;
+}
+
 int
 mu_pcmk_attribute_master(struct mu_tool *tool, int argc, char **argv)
 {
@@ -605,7 +619,7 @@ mu_pcmk_attribute_master(struct mu_tool *tool, int argc, char **argv)
                    "--promotion option\ninstead.");
         return MU_PCMK_ERROR;
     }
-    return run(call, "forever");
+    return run(call, !call.type && is_on_remote_node(tool) ? "reboot" : "forever");
 }
 
 /* Tells whether the node has a permanent standby attribute. */

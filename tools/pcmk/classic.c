@@ -9,6 +9,7 @@
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "sched/sched.h"
 
 enum {
     RC_NOT_INSTALLED = 5,
@@ -266,7 +267,8 @@ mu_classic_make(struct mu_classic *classic, struct mu_arena *arena,
 {
     *classic = (struct mu_classic){.arena = arena,
                                    .snapshot = snapshot,
-                                   .plan = mu_classic_remote_plan(arena, snapshot),
+                                   .plan = mu_sched_plan(arena, snapshot,
+                                                         MU_SCHED_STATE | MU_SCHED_BANS),
                                    .origin = *origin};
     mu_tree_make(&classic->tree, arena, snapshot, classic->plan);
     mu_index_init(&classic->instances_index, arena);
@@ -310,7 +312,7 @@ bool
 mu_classic_is_active(const struct mu_tree_item *item, bool is_all)
 {
     if (item->kind == MU_RESOURCE_PRIMITIVE) {
-        return item->nodes_count > 0;
+        return item->nodes_count > 0 && !item->is_stranded;
     }
     for (size_t i = 0; i < item->children.count; i++) {
         bool is_active = mu_classic_is_active(item->children.items[i], is_all);
@@ -405,7 +407,8 @@ mu_classic_has_node(const struct mu_classic *classic, uint32_t node)
 {
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
 
-    return !one->is_remote || one->config_node != MU_CONFIG_NONE;
+    return !one->is_remote || one->config_node != MU_CONFIG_NONE ||
+           classic->plan->nodes_before[node].is_online;
 }
 
 unsigned

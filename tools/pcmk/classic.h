@@ -122,22 +122,13 @@ struct mu_classic {
     uint32_t blocked_count;
 };
 
-/* Adds to the CIB 'doc', whose configuration is 'config', the nodes and resources
- * that remote nodes and bundles imply. Returns whether there are any: then the
- * snapshot must be read from 'doc' again. */
-bool mu_classic_remote_expand(struct mu_arena *arena, const struct mu_config *config,
-                              struct mu_doc *doc);
-
 /* Makes the tree on 'arena'. It borrows 'snapshot', and copies tags and
  * descriptions from 'doc', the CIB that the snapshot was read from. */
 void mu_classic_make(struct mu_classic *classic, struct mu_arena *arena,
                      const struct mu_snapshot *snapshot, const struct mu_doc *doc,
                      const struct mu_classic_origin *origin);
 
-/* The steps of that for remote nodes: the state with their histories, and the
- * parts of bundles moved into their replicas. */
-const struct mu_plan *mu_classic_remote_plan(struct mu_arena *arena,
-                                             const struct mu_snapshot *snapshot);
+/* A step of that: finds the containers of guest nodes, and the replicas. */
 void mu_classic_remote_arrange(struct mu_classic *classic);
 
 /* Returns the id of the container if the item is a guest's connection, or null. */

@@ -118,7 +118,7 @@ element_write(const struct mu_classic_writer *writer,
         MU_CLASSIC_PAIRS(
             "id", item->id, "resource_agent", item->agent, "role",
             state_of(writer, item), "target_role", item->wanted, "active",
-            mu_classic_truth(item->nodes_count > 0), "orphaned",
+            mu_classic_truth(mu_classic_is_active(item, false)), "orphaned",
             mu_classic_truth(item->is_removed), "blocked",
             mu_classic_truth(item->is_blocked), "managed",
             mu_classic_truth(item->is_managed), "failed",

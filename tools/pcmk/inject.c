@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "model/cib_update.h"
+#include "model/config.h"
 #include "model/names.h"
 
 static const char *
@@ -162,6 +163,24 @@ named_find(struct mu_doc_element *parent, const char *tag, const char *node)
     return one;
 }
 
+/* Tells whether a resource defines the node 'name', which then needs no entry. */
+static bool
+is_implied(const struct mu_pcmk_simulation *simulation, const char *name)
+{
+    const struct mu_config_node *node = NULL;
+    const struct mu_config *config;
+    struct mu_arena arena;
+    bool is_found;
+
+    mu_arena_init(&arena, SIZE_MAX / 2);
+    if (mu_config_read(&arena, simulation->doc, MU_CONFIG_LENIENT, &config, NULL) == 0) {
+        node = mu_config_find_node(config, name);
+    }
+    is_found = node && node->is_implied;
+    mu_arena_done(&arena);
+    return is_found;
+}
+
 /* Returns the node_state of a node, which is added if it is missing; null if
  * the node is unknown. */
 static struct mu_doc_element *
@@ -174,6 +193,15 @@ state_get(struct mu_pcmk_simulation *simulation, const char *name)
     struct mu_doc_element *node = named_find(nodes, "node", name);
     struct mu_doc_element *state = named_find(status, "node_state", name);
 
+    if (!node && state && mu_doc_get(state, "remote_node")) {
+        return state;
+    }
+    if (!node && is_implied(simulation, name)) {
+        state = state ? state : child_get(status, "node_state", name);
+        set(simulation, state, MU_CLASSIC_PAIRS("uname", name, "remote_node", "true"));
+        commit(simulation, false);
+        return state;
+    }
     if (!node && simulation->adds_nodes) {
         node = mu_doc_add(nodes, "node");
         set(simulation, node, MU_CLASSIC_PAIRS("id", name, "uname", name));

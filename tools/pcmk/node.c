@@ -8,6 +8,7 @@
 #include "crm/edit.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/field.h"
+#include "tools/common/status_fold.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 #include "tools/pcmk/transient.h"
@@ -42,7 +43,10 @@ forget(struct mu_cib_edit *edit, void *context)
     struct mu_report report;
 
     mu_report_init(&report, &edit->tool->arena);
-    return mu_edit_node_delete(edit->doc, context, &report)
+    /* A remote node whose connection has been deleted usually has no entry. */
+    return mu_edit_node_delete(edit->doc, context, &report) &&
+                   !(edit->tool->is_forced && report.count > 0 &&
+                     report.items[0].reason == MU_REPORT_REASON_MISSING)
                ? mu_tool_fail(edit->tool, "%s",
                               report.count > 0 ? report.items[0].text
                                                : "refused")
@@ -96,6 +100,9 @@ list(const json_t *nodes, bool is_partition)
         bool is_member = mu_field_is_true(one, "member") ||
                          mu_field_number(one, "id") == mu_field_number(nodes, "id");
 
+        if (mu_status_fold_is_remote(one)) {
+            continue;
+        }
         if (!is_partition) {
             (void)printf("%lld %s %s\n", (long long)mu_field_number(one, "id"),
                          name, is_member ? "member" : "lost");

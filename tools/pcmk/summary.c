@@ -154,6 +154,8 @@ fence_reason(struct mu_arena *arena, const struct mu_plan_node *node)
         return "termination was requested";
     case MU_UNCLEAN_NO_QUORUM:
         return "cluster does not have quorum";
+    case MU_UNCLEAN_UNREACHABLE:
+        return "remote connection is unrecoverable";
     case MU_UNCLEAN_FAILURE:
         return mu_text_make(arena, "%s failed there", node->unclean_resource);
     case MU_UNCLEAN_OTHER:

@@ -54,7 +54,11 @@ struct call {
 const char *
 mu_pcmk_transient_target(const char *name)
 {
-    const char *own = getenv("OCF_RESKEY_CRM_meta_on_node");
+    const char *target = getenv("OCF_RESKEY_CRM_meta_container_attribute_target");
+    const char *host = getenv("OCF_RESKEY_CRM_meta_physical_host");
+    const char *own = host && mu_text_equal_or_null(target, "host")
+                          ? host
+                          : getenv("OCF_RESKEY_CRM_meta_on_node");
 
     if (name && *name && !mu_names_is_among(name, "auto localhost")) {
         return name;

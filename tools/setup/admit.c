@@ -24,9 +24,11 @@
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
+#include "tools/common/status_fold.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
+#include "tools/setup/remote_admit.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 
@@ -37,6 +39,7 @@ enum {
     JOINED_MS = 300000,
     ATTEMPTS_MAX = 10, /* Handshakes that fail, until nobody may join. */
     PINGS = 5,
+    GATHER_MS = 200, /* For the next machine of a batch. */
     LOCK_TRIES = 100,
     PAUSE_US = 50000,
 };
@@ -51,6 +54,9 @@ struct admit {
     int socket;
     int64_t end_ms;
     unsigned attempts;
+    bool is_remote; /* It admits only remote nodes, as 'offer' describes. */
+    struct mu_setup_remote_offer offer;
+    int64_t left; /* Machines that may still use the code; 0: each gets a new code. */
 };
 
 static int
@@ -69,8 +75,8 @@ code_draw(struct admit *admit)
 static const char *
 command_of(const struct admit *admit)
 {
-    return mu_text_make(&admit->tool->arena, "muster cluster join %s %s",
-                        admit->address, admit->code);
+    return mu_text_make(&admit->tool->arena, "muster cluster join %s %s%s",
+                        admit->address, admit->code, admit->is_remote ? " --remote" : "");
 }
 
 /* How long a message and its answer take, the shortest of a few: what the network
@@ -152,6 +158,17 @@ is_member(struct mu_tool *tool, const char *name)
     return is_so;
 }
 
+static bool
+is_remote_node(struct mu_tool *tool, const char *name)
+{
+    json_t *status = mu_setup_machine_status(tool);
+    const json_t *node = mu_field_find_any_case(json_object_get(status, "nodes"), "name", name);
+    bool is_so = node && mu_status_fold_is_remote(node);
+
+    json_decref(status);
+    return is_so;
+}
+
 /* Adds it to the nodelist, where it may be from an attempt that did not end.
  * '*ret_is_new' tells whether it is there because of us. */
 static int
@@ -161,6 +178,13 @@ node_add(struct admit *admit, const struct mu_ringconf *conf,
 {
     const struct mu_ringconf_node *known = mu_ringconf_find(conf, node->name);
 
+    if (is_remote_node(admit->tool, node->name)) {
+        mu_errbuf_set(err,
+                      "node \"%s\" already exists as a remote node; give this machine a different "
+                      "host name, or run \"muster cluster remove %s\" on a cluster node first",
+                      node->name, node->name);
+        return -EEXIST;
+    }
     if (!known) {
         return mu_setup_members_change(
             admit->tool,
@@ -186,28 +210,42 @@ node_add(struct admit *admit, const struct mu_ringconf *conf,
     return 0;
 }
 
-/* The configuration and the key, for who has proved that it may have them. */
+/* Returns the bytes of a key file, or null. */
 static json_t *
-package_make(struct mu_tool *tool, const char *key_path)
+key_read(struct mu_tool *tool, const char *path)
 {
-    char *conf = NULL;
     char *key = NULL;
     size_t size;
-    json_t *bytes = json_array();
+    json_t *bytes;
 
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &conf, &size) ||
-        mu_tool_read_file(tool, key_path ? key_path : MU_SETUP_KEY, &key, &size)) {
-        json_decref(bytes);
-        return json_pack("{s:s}", "refused",
-                         MU_SETUP_CONF " or " MU_SETUP_KEY " cannot be read on "
-                                       "the existing cluster node");
+    if (mu_tool_read_file(tool, path, &key, &size)) {
+        return NULL;
     }
+    bytes = json_array();
     for (size_t i = 0; i < size; i++) {
         (void)json_array_append_new(bytes,
                                     json_integer((unsigned char)key[i]));
     }
     explicit_bzero(key, size);
-    return json_pack("{s:s, s:o}", "conf", conf, "key", bytes);
+    return bytes;
+}
+
+/* The configuration and the keys, for who has proved that it may have them. */
+static json_t *
+package_make(struct mu_tool *tool, const char *key_path)
+{
+    json_t *key = key_read(tool, key_path ? key_path : MU_SETUP_KEY);
+    char *conf = NULL;
+    size_t size;
+
+    if (!key || mu_tool_read_file(tool, MU_SETUP_CONF, &conf, &size)) {
+        json_decref(key);
+        return json_pack("{s:s}", "refused",
+                         MU_SETUP_CONF " or " MU_SETUP_KEY " cannot be read on "
+                                       "the existing cluster node");
+    }
+    return json_pack("{s:s, s:o, s:o*}", "conf", conf, "key", key, "pacemaker_key",
+                     key_read(tool, MU_REMOTE_KEY_PACEMAKER_PATH));
 }
 
 /* Sees one machine through. Once it has the key, the code is another one. */
@@ -270,24 +308,73 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
                                 json_pack("{s:s}", "next", command_of(admit)));
 }
 
-static void
-connection_serve(struct admit *admit, int fd)
+/* Takes the next connection. Returns whether it has proven the code and said hello. */
+static bool
+candidate_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_one)
 {
-    struct mu_setup_channel *channel;
-    json_t *hello = NULL;
-    int error = mu_setup_channel_accept(fd, &admit->key, &channel);
+    int fd = accept4(admit->socket, NULL, NULL, SOCK_CLOEXEC);
+    int error;
 
+    *ret_one = (struct mu_setup_remote_candidate){0};
+    if (fd < 0) {
+        return false;
+    }
+    error = mu_setup_channel_accept(fd, &admit->key, &ret_one->channel);
     if (error) {
         admit->attempts += error == -EACCES;
         syslog(LOG_WARNING, "join attempt rejected: the client did not "
                             "authenticate with the join code");
+        return false;
+    }
+    if (mu_setup_channel_receive(ret_one->channel, HELLO_MS, &ret_one->hello)) {
+        json_decref(ret_one->hello);
+        mu_setup_channel_free(ret_one->channel);
+        return false;
+    }
+    return true;
+}
+
+static void
+remotes_serve(struct admit *admit, const struct mu_setup_remote_candidate *batch, size_t count)
+{
+    size_t joined = mu_setup_remote_admit(admit->tool, &admit->offer, batch, count);
+
+    if (joined == 0) {
         return;
     }
-    if (mu_setup_channel_receive(channel, HELLO_MS, &hello) == 0) {
-        candidate_serve(admit, channel, hello);
+    if (admit->left > 0) {
+        admit->left -= (int64_t)joined;
+        admit->end_ms = admit->left > 0 ? admit->end_ms : 0;
+    } else if (code_draw(admit)) {
+        admit->end_ms = 0;
+    } else {
+        (void)mu_setup_channel_send(batch->channel, json_pack("{s:s}", "next", command_of(admit)));
     }
-    json_decref(hello);
-    mu_setup_channel_free(channel);
+}
+
+/* Serves one machine, or all that may use the code and come close together. */
+static void
+connections_serve(struct admit *admit)
+{
+    struct mu_setup_remote_candidate batch[MU_SETUP_REMOTE_BATCH_MAX];
+    struct pollfd ready = {.fd = admit->socket, .events = POLLIN};
+    int64_t end_ms = mu_clock_now().ms + HELLO_MS;
+    size_t count = 0;
+
+    do {
+        count += candidate_accept(admit, &batch[count]);
+    } while ((int64_t)count < admit->left && count < MU_SETUP_REMOTE_BATCH_MAX &&
+             admit->attempts < ATTEMPTS_MAX && mu_clock_now().ms < end_ms &&
+             poll(&ready, 1, GATHER_MS) > 0);
+    if (count > 0 && admit->is_remote) {
+        remotes_serve(admit, batch, count);
+    } else if (count > 0) {
+        candidate_serve(admit, batch->channel, batch->hello);
+    }
+    for (size_t i = 0; i < count; i++) {
+        json_decref(batch[i].hello);
+        mu_setup_channel_free(batch[i].channel);
+    }
 }
 
 static void
@@ -338,7 +425,6 @@ serve(struct admit *admit)
            admit->attempts < ATTEMPTS_MAX && mu_clock_now().ms < admit->end_ms) {
         struct pollfd ready = {.fd = admit->socket, .events = POLLIN};
         int64_t left_ms = admit->end_ms - mu_clock_now().ms;
-        int fd;
 
         if (poll(&ready, 1,
                  left_ms < 0         ? 0
@@ -346,10 +432,7 @@ serve(struct admit *admit)
                                      : (int)left_ms) <= 0) {
             continue;
         }
-        fd = accept4(admit->socket, NULL, NULL, SOCK_CLOEXEC);
-        if (fd >= 0) {
-            connection_serve(admit, fd);
-        }
+        connections_serve(admit);
     }
     syslog(LOG_INFO, "no longer accepting requests to join the cluster");
 }
@@ -395,10 +478,28 @@ background_begin(struct admit *admit)
     return MU_TOOL_OK;
 }
 
-int
-mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
+static void
+invitation_print(const struct admit *admit, int64_t open_ms)
 {
-    struct admit admit = {.tool = tool};
+    const char *what = "a node, run this command on the new node";
+
+    if (admit->offer.guest) {
+        what = "the guest node, run this command inside it";
+    } else if (admit->left > 1) {
+        what = mu_text_make(&admit->tool->arena,
+                            "up to %lld remote nodes, run this command on each of them",
+                            (long long)admit->left);
+    } else if (admit->is_remote) {
+        what = "a remote node, run this command on the new node";
+    }
+    mu_output_format("To add %s within %lld minutes:\n    %s\n", what,
+                     (long long)((open_ms + 59999) / 60000), command_of(admit));
+}
+
+static int
+admit_begin(struct admit admit, int64_t open_ms)
+{
+    struct mu_tool *tool = admit.tool;
     const struct mu_ringconf_node *node = NULL;
     struct mu_ringconf conf;
     json_t *status = NULL;
@@ -422,7 +523,12 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
                             MU_SETUP_CONF " has no nodelist entry with the "
                                           "name and address of this node");
     }
-    if (access(conf.key_path ? conf.key_path : MU_SETUP_KEY, R_OK) < 0) {
+    if (admit.is_remote &&
+        mu_setup_remote_offer_prepare(tool, conf.key_path ? conf.key_path : MU_SETUP_KEY,
+                                      &admit.offer)) {
+        return MU_TOOL_FAILED;
+    }
+    if (!admit.is_remote && access(conf.key_path ? conf.key_path : MU_SETUP_KEY, R_OK) < 0) {
         return mu_tool_fail(tool,
                             MU_SETUP_KEY " not found or not readable; "
                                          "create the key with "
@@ -439,13 +545,46 @@ mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
     }
     code = background_begin(&admit);
     if (!code) {
-        mu_output_format("To add a node, run this command on the new node "
-                         "within %lld minutes:\n"
-                         "    %s\n",
-                         (long long)((open_ms + 59999) / 60000),
-                         command_of(&admit));
+        invitation_print(&admit, open_ms);
     }
     return code;
+}
+
+int
+mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
+{
+    return admit_begin((struct admit){.tool = tool}, open_ms);
+}
+
+static int
+remotes_run(struct mu_tool *tool, int64_t open_ms)
+{
+    struct admit admit = {.tool = tool,
+                          .is_remote = true,
+                          .offer.guest = mu_arguments_text(tool, "--guest"),
+                          .left = mu_arguments_number(tool, "--count", 0)};
+    struct mu_setup_machine machine;
+    int code = mu_setup_self_fencing_refuse(tool);
+
+    if (code) {
+        return code;
+    }
+    if (mu_arguments_has(tool, "--count") &&
+        (admit.offer.guest || !mu_arguments_has(tool, "--remote"))) {
+        return mu_tool_usage(tool, "--count requires --remote, and excludes --guest");
+    }
+    if (mu_arguments_has(tool, "--count") && (admit.left < 1 || admit.left > MU_NODES_COUNT_MAX)) {
+        return mu_tool_usage(tool, "invalid value \"%s\" for --count: expected 1 to %d",
+                             mu_arguments_text(tool, "--count"), MU_NODES_COUNT_MAX);
+    }
+    admit.left = admit.offer.guest ? 1 : admit.left;
+    if (tool->is_dry_run) {
+        mu_output_format("This node would accept join requests of %s.\n",
+                         admit.offer.guest ? "one guest node" : "remote nodes");
+        return MU_TOOL_OK;
+    }
+    code = mu_setup_machine_begin(tool, &machine);
+    return code ? code : admit_begin(admit, open_ms);
 }
 
 int
@@ -469,6 +608,10 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
                              "no node name, because a new node joins under its "
                              "own host name",
                              argv[0]);
+    }
+    if (mu_arguments_has(tool, "--remote") || mu_arguments_has(tool, "--guest") ||
+        mu_arguments_has(tool, "--count")) {
+        return remotes_run(tool, open_ms);
     }
     if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);

@@ -100,16 +100,17 @@ nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
         const char *name = mu_doc_get(one, "uname");
         const char *type = mu_doc_get(one, "type");
 
-        if (!mu_doc_is(one, "node") || !name) {
-            continue;
-        }
-        if (type && strcmp(type, "remote") == 0) {
+        /* The new manager could not connect to its daemon, and so not see its resources. */
+        if (name && mu_doc_is(one, "node_state") && is_yes(mu_doc_get(one, "remote_node")) &&
+            is_yes(mu_doc_get(one, "in_ccm"))) {
             return mu_tool_fail(adopt->tool,
-                                "cannot hand over the cluster: remote node "
-                                "\"%s\" is not supported during a handover; "
-                                "remove the remote node from the configuration "
-                                "first",
+                                "cannot hand over the cluster while remote node \"%s\" is "
+                                "connected; stop its connection, guest or bundle first, as "
+                                "MIGRATING FROM PACEMAKER in muster-remote(7) describes",
                                 name);
+        }
+        if (!mu_doc_is(one, "node") || !name || mu_text_equal_or_null(type, "remote")) {
+            continue;
         }
         if (!mu_ringconf_find(&adopt->machine.conf, name)) {
             return mu_tool_fail(adopt->tool,

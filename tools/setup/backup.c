@@ -15,6 +15,7 @@
 const struct mu_setup_backup_directory mu_setup_backup_directories[] = {
     {"secrets/", "/var/lib/pacemaker/lrm/secrets/", "*/*"},
     {"nssdb/", "/etc/corosync/qdevice/net/nssdb/", "*"},
+    {"pacemaker/", "/etc/pacemaker/", "authkey"},
     {NULL, NULL, NULL},
 };
 

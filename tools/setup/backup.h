@@ -18,8 +18,8 @@ struct mu_setup_backup_directory {
     const char *pattern; /* The files in it, for glob(3). */
 };
 
-/* The secrets of cibsecret(8), and the certificates of the quorum device. The
- * list ends with a null member. */
+/* The secrets of cibsecret(8), the certificates of the quorum device, and the key of
+ * remote nodes that came from Pacemaker. The list ends with a null member. */
 extern const struct mu_setup_backup_directory mu_setup_backup_directories[];
 
 #endif /* MU_TOOLS_SETUP_BACKUP_H */

@@ -14,6 +14,8 @@
 #include "base/text.h"
 #include "sys/clock.h"
 
+#define REMOTE_HINT " (with --remote for a remote node)"
+
 enum {
     MESSAGE_SIZE_MAX = 1 << 20,
     CONNECT_MS = 10000,
@@ -51,7 +53,13 @@ mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
 int
 mu_setup_channel_listen(const char *address)
 {
-    return mu_tls_listen(address, MU_SETUP_CHANNEL_PORT);
+    int fd = mu_tls_listen(address, MU_SETUP_CHANNEL_PORT);
+
+    /* Hundreds of remote nodes can come at once. */
+    if (fd >= 0) {
+        (void)listen(fd, SOMAXCONN);
+    }
+    return fd;
 }
 
 /* Takes ownership of 'fd'. */
@@ -91,7 +99,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
 
     if (fd == -EDESTADDRREQ) {
         mu_errbuf_set(err,
-                      "invalid value \"%s\" for ADDRESS: expected the IP "
+                      "invalid value \"%s\" for ADDRESS: the name cannot be resolved; use the IP "
                       "address of a cluster node",
                       address);
         return fd;
@@ -101,16 +109,21 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
                       "cannot connect to %s: %s; the node is not accepting "
                       "join requests, or a firewall blocks TCP port %d; run "
                       "\"muster cluster add\" on that node to get a new join "
-                      "code",
+                      "code" REMOTE_HINT,
                       address, strerror(-fd), MU_SETUP_CHANNEL_PORT);
         return fd;
     }
     error = channel_open(fd, key, MU_TLS_CLIENT, ret_channel);
-    if (error) {
+    if (error == -EPIPE) {
+        mu_errbuf_set(err,
+                      "the node at %s did not respond; it might be busy with other machines; try "
+                      "again",
+                      address);
+    } else if (error) {
         mu_errbuf_set(err,
                       "the node at %s rejected the join code; a code is valid "
                       "only once and for a limited time; run \"muster cluster "
-                      "add\" on that node to get a new code",
+                      "add\" on that node to get a new code" REMOTE_HINT,
                       address);
     }
     return error;

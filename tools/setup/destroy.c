@@ -19,6 +19,7 @@
 #include "tools/setup/manager.h"
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/remote.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
@@ -65,6 +66,7 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
         mu_setup_resources_on(tool, destroy->status, node, false);
     const char *unmanaged =
         mu_setup_resources_on(tool, destroy->status, node, true);
+    const char *remotes = mu_setup_remote_names(tool, destroy->status, true);
 
     mu_output_format("On %s:\n", destroy->is_all ? "all nodes" : "this node");
     if (!destroy->status) {
@@ -89,6 +91,15 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
                      destroy->keeps_corosync ? ""
                                              : ", corosync.conf and the key",
                      mu_setup_state_directory(tool));
+    if (*remotes && destroy->is_all) {
+        mu_output_format("On the remote nodes %s:\n"
+                         "  stop and disable muster-remoted, and delete the key\n",
+                         remotes);
+    } else if (*remotes && !*destroy->others) {
+        mu_output_format("On the remote nodes %s:\n"
+                         "  stop the resources; keep muster-remoted and the key\n",
+                         remotes);
+    }
 }
 
 static int
@@ -231,6 +242,22 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
     return code;
 }
 
+static void
+remotes_print(struct mu_tool *tool, const struct destroy *destroy)
+{
+    const char *online = mu_setup_remote_names(tool, destroy->status, true);
+    const char *offline = mu_setup_remote_names(tool, destroy->status, false);
+
+    if (*online && destroy->is_after_all) {
+        mu_output_format("These remote nodes are stopping and deleting their keys: %s\n", online);
+        online = "";
+    }
+    if (*online || *offline) {
+        mu_output_format("Run \"muster cluster destroy\" on these remote nodes: %s%s%s\n", online,
+                         *online && *offline ? ", " : "", offline);
+    }
+}
+
 static bool
 is_empty(struct mu_tool *tool, const struct destroy *destroy)
 {
@@ -266,16 +293,21 @@ run(struct mu_tool *tool, struct destroy *destroy)
         return MU_TOOL_OK;
     }
     code = mu_setup_confirm(tool, "Destroy?");
-    if (!code && destroy->is_all && destroy->local && *destroy->others &&
+    if (!code && destroy->is_all && destroy->local &&
+        (*destroy->others || *mu_setup_remote_names(tool, destroy->status, true)) &&
         mu_setup_members_can_stop(tool, &err) == 0) {
         destroy->is_after_all = true;
-        code = mu_setup_members_stop(tool, destroy->local);
+        code = *mu_setup_remote_names(tool, destroy->status, true)
+                   ? mu_setup_remote_dismiss_all(tool)
+                   : MU_TOOL_OK;
+        code = code ? code : mu_setup_members_stop(tool, destroy->local);
     }
     if (!code) {
         code = local_destroy(tool, destroy);
     }
     if (!code && destroy->is_all) {
         code = others_finish(tool, destroy);
+        remotes_print(tool, destroy);
     } else if (!code && *destroy->others && !destroy->is_after_all) {
         mu_output_format("If you have not done so already, run on another "
                          "node: muster cluster remove %s\n",
@@ -303,6 +335,9 @@ mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
     code = mu_setup_machine_begin(tool, &destroy.machine);
     if (code) {
         return code;
+    }
+    if (mu_setup_remote_is_here(tool) && !mu_setup_state_has_config(tool)) {
+        return mu_setup_remote_destroy(tool);
     }
     destroy.status = mu_setup_machine_status(tool);
     destroy.local =

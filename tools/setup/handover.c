@@ -406,7 +406,8 @@ attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from,
     mu_text_buffer_init(&nodes, &tool->arena);
     mu_text_buffer_add(&nodes, "<nodes>");
     for (; state; state = mu_doc_next_named(state, "node_state")) {
-        if (mu_doc_get(state, "id")) {
+        /* A remote node is offline during a handover, and need not be listed. */
+        if (mu_doc_get(state, "id") && !has_value(state, "remote_node", "true")) {
             attributes_write(state, &nodes);
         }
     }

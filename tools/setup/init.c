@@ -11,6 +11,7 @@
 #include "tools/common/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/remote.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
@@ -323,6 +324,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
     }
     code = mu_setup_machine_begin(tool, &init.machine);
+    code = code ? code : mu_setup_remote_check_none(tool);
     if (!code) {
         code = mu_setup_self_fencing_read(tool, &init.self_fencing);
     }

@@ -3,14 +3,19 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/text.h"
+#include "sys/remote_key.h"
 #include "tools/common/arguments.h"
 #include "tools/common/field.h"
+#include "tools/common/local_daemon.h"
 #include "tools/common/output.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/remote.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 
@@ -127,20 +132,46 @@ is_same_node(const struct mu_setup_machine *machine,
            own->size == key_size && memcmp(own->before, key, key_size) == 0;
 }
 
+static unsigned char *
+bytes_read(struct mu_tool *tool, const json_t *bytes)
+{
+    unsigned char *data = mu_arena_new(&tool->arena, unsigned char, json_array_size(bytes) + 1);
+
+    for (size_t i = 0; i < json_array_size(bytes); i++) {
+        data[i] = (unsigned char)json_integer_value(json_array_get(bytes, i));
+    }
+    return data;
+}
+
+/* Without it, this node cannot connect to the remote nodes that came from Pacemaker. */
+static void
+shared_key_store(struct mu_tool *tool, const json_t *bytes)
+{
+    int error;
+
+    if (json_array_size(bytes) == 0) {
+        return;
+    }
+    (void)mkdir("/etc/pacemaker", 0750);
+    error = mu_tool_write_file(MU_REMOTE_KEY_PACEMAKER_PATH, (const char *)bytes_read(tool, bytes),
+                               json_array_size(bytes));
+    if (error) {
+        mu_tool_warn(tool, "cannot write \"" MU_REMOTE_KEY_PACEMAKER_PATH "\": %s; copy it from "
+                     "another node", strerror(-error));
+    }
+}
+
 static int
 set_up(struct mu_tool *tool, struct join *join)
 {
     const char *conf = mu_field_text(join->package, "conf");
     const json_t *bytes = json_object_get(join->package, "key");
     size_t size = json_array_size(bytes);
-    unsigned char *key = mu_arena_new(&tool->arena, unsigned char, size + 1);
+    unsigned char *key = bytes_read(tool, bytes);
     struct mu_ringconf parsed;
     const char *warning;
     int code;
 
-    for (size_t i = 0; i < size; i++) {
-        key[i] = (unsigned char)json_integer_value(json_array_get(bytes, i));
-    }
     mu_ringconf_read(&tool->arena, conf ? conf : "", &parsed);
     warning = mu_ringconf_warning(&tool->arena, conf ? conf : "");
     if (mu_setup_machine_use_key(&join->machine, &parsed)) {
@@ -159,7 +190,10 @@ set_up(struct mu_tool *tool, struct join *join)
     }
     if (code) {
         mu_setup_machine_undo(&join->machine);
-    } else if (warning) {
+        return code;
+    }
+    shared_key_store(tool, json_object_get(join->package, "pacemaker_key"));
+    if (warning) {
         mu_tool_warn(tool, "%s", warning);
     }
     return code;
@@ -245,7 +279,12 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
                                    "as printed by \"muster cluster init\" or "
                                    "\"muster cluster add\"");
     }
+    if (mu_arguments_has(tool, "--remote") || mu_local_daemon_lacks_musterd()) {
+        code = mu_setup_self_fencing_refuse(tool);
+        return code ? code : mu_setup_remote_join(tool, argv[0], argv[1]);
+    }
     code = mu_setup_machine_begin(tool, &join.machine);
+    code = code ? code : mu_setup_remote_check_none(tool);
     if (!code) {
         join.node = (struct mu_ringconf_node){.name = join.machine.name,
                                               .id = 1};

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "tools/common/client.h"
+#include "tools/common/local_daemon.h"
 #include "tools/muster/command_row.h"
 #include "tools/setup/setup.h"
 
@@ -20,22 +21,43 @@ static const struct mu_tool_command rows[] = {
 #include "tools/muster/command.def"
 };
 
+/* The machines on which a command works. */
+enum place {
+    PLACE_ANY,
+    PLACE_PACKAGE, /* Those that have musterd. */
+    PLACE_MEMBER,
+};
+
 static const struct command {
     const char *name;
     mu_tool_function *run;
     bool settles; /* The daemon runs afterwards, so --wait waits for it. */
+    enum place place;
 } commands[] = {
-    {"cluster init", mu_setup_init_run, true},
-    {"cluster join", mu_setup_join_run, true},
-    {"cluster add", mu_setup_admit_run, true},
-    {"cluster remove", mu_setup_remove_run, true},
-    {"cluster adopt", mu_setup_adopt_run, false},
-    {"cluster destroy", mu_setup_destroy_run, false},
-    {"cluster backup", mu_setup_backup_run, true},
-    {"cluster restore", mu_setup_restore_run, true},
-    {"cluster start", mu_setup_all_start, true},
-    {"cluster stop", mu_setup_all_stop, false},
+    {"cluster init", mu_setup_init_run, true, PLACE_PACKAGE},
+    {"cluster join", mu_setup_join_run, true, PLACE_ANY},
+    {"cluster add", mu_setup_admit_run, true, PLACE_MEMBER},
+    {"cluster remove", mu_setup_remove_run, true, PLACE_MEMBER},
+    {"cluster adopt", mu_setup_adopt_run, false, PLACE_PACKAGE},
+    {"cluster destroy", mu_setup_destroy_run, false, PLACE_ANY},
+    {"cluster backup", mu_setup_backup_run, true, PLACE_MEMBER},
+    {"cluster restore", mu_setup_restore_run, true, PLACE_PACKAGE},
+    {"cluster start", mu_setup_all_start, true, PLACE_MEMBER},
+    {"cluster stop", mu_setup_all_stop, false, PLACE_MEMBER},
 };
+
+static int
+place_check(const struct mu_tool *tool, enum place place)
+{
+    if (place == PLACE_MEMBER && mu_local_daemon_is_remote()) {
+        return mu_tool_fail(tool, MU_LOCAL_DAEMON_MEMBERS_ONLY);
+    }
+    if (place == PLACE_PACKAGE && mu_local_daemon_lacks_musterd()) {
+        return mu_tool_fail(tool, "musterd is not installed; to make this machine a cluster node, "
+                                  "replace the package muster-remote with muster");
+    }
+    return MU_TOOL_OK;
+}
 
 static int
 run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
@@ -49,6 +71,7 @@ run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
             code = mu_arguments_parse(tool, &rows[i], &argc, argv);
         }
     }
+    code = code ? code : place_check(tool, command->place);
     code = code ? code : command->run(tool, argc, argv);
     return !code && command->settles ? mu_client_settle(tool) : code;
 }

@@ -13,6 +13,7 @@
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/remote.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 
@@ -48,6 +49,12 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": it is the local "
                             "node; run the command on another node",
+                            name);
+    }
+    if (mu_field_is(node, "kind", "bundle")) {
+        return mu_tool_fail(tool,
+                            "cannot remove node \"%s\": it is a replica of a bundle; reduce the "
+                            "replicas of that bundle, or delete the bundle",
                             name);
     }
     if (mu_field_is_true(node, "unclean")) {
@@ -100,6 +107,26 @@ wait_until(struct mu_tool *tool, int64_t default_ms, mu_live_enough *is_enough,
 
     json_decref(status);
     return !code && is_so;
+}
+
+static const char *
+message_make(struct mu_tool *tool, const char *name)
+{
+    return mu_setup_message(tool, mu_text_make(&tool->arena, "muster cluster remove %s", name));
+}
+
+int
+mu_setup_remove_drain(struct mu_tool *tool, const char *name)
+{
+    if (mu_setup_machine_run(
+            (const char *[]){"muster", message_make(tool, name), "node", "drain", name, NULL},
+            true)) {
+        return mu_tool_fail(tool,
+                            "cannot move all resources off node \"%s\"; for "
+                            "the cause, run \"muster node drain %s\"",
+                            name, name);
+    }
+    return MU_TOOL_OK;
 }
 
 /* Corosync does not lower the expected votes below those of its members, so the
@@ -202,18 +229,11 @@ static int
 node_remove(struct mu_tool *tool, struct removal *removal)
 {
     char *name = removal->name;
-    const char *message = mu_setup_message(
-        tool, mu_text_make(&tool->arena, "muster cluster remove %s", name));
+    const char *message = message_make(tool, name);
     struct mu_errbuf err;
 
-    if (removal->is_online && removal->is_moving &&
-        mu_setup_machine_run(
-            (const char *[]){"muster", message, "node", "drain", name, NULL},
-            true)) {
-        return mu_tool_fail(tool,
-                            "cannot move all resources off node \"%s\"; for "
-                            "the cause, run \"muster node drain %s\"",
-                            name, name);
+    if (removal->is_online && removal->is_moving && mu_setup_remove_drain(tool, name)) {
+        return MU_TOOL_FAILED;
     }
     if (mu_setup_members_change(
             tool,
@@ -263,6 +283,12 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     code = mu_live_status(tool, &status);
     if (!code) {
         code = node_check(tool, status, argv[0], removal.is_moving);
+    }
+    if (!code && (mu_field_is(mu_live_node(status, argv[0]), "kind", "remote") ||
+                  mu_field_is(mu_live_node(status, argv[0]), "kind", "guest"))) {
+        code = mu_setup_remote_remove(tool, status, argv[0]);
+        json_decref(status);
+        return code;
     }
     removal.id = (uint32_t)mu_field_number(mu_live_node(status, argv[0]), "id");
     removal.is_online =

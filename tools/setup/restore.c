@@ -16,6 +16,7 @@
 #include "tools/setup/backup.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
+#include "tools/setup/remote.h"
 #include "tools/setup/setup.h"
 
 enum { NODES_MS = 15000 };
@@ -134,7 +135,7 @@ machine_check(struct mu_tool *tool, struct restore *restore)
                             "\"muster configure load\"",
                             machine->name);
     }
-    return mu_setup_peers_check_alone(tool)
+    return mu_setup_remote_check_none(tool) || mu_setup_peers_check_alone(tool)
                ? MU_TOOL_FAILED
                : mu_setup_machine_use_key(machine, saved);
 }
@@ -260,23 +261,39 @@ node_start(struct mu_tool *tool, struct restore *restore)
     return code;
 }
 
-static int
-configuration_load(struct mu_tool *tool, const struct restore *restore)
+/* The warnings about a part of the configuration would not be true of the whole. */
+static bool
+xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, size_t size,
+         bool is_part)
 {
     char path[] = "/run/muster/restore.XXXXXX";
     const char *message = mu_setup_message(
         tool, mu_text_make(&tool->arena, "restored from %s", restore->path));
     int fd = mkstemp(path);
     int rc = fd < 0 || close(fd) < 0 ||
-             mu_tool_write_file(path, restore->cib->data, restore->cib->size) ||
+             mu_tool_write_file(path, xml, size) ||
              setenv("MUSTER_RESTORE", "1", 1) < 0 ||
              mu_setup_machine_run((const char *[]){"muster", "--force", message,
                                                    "configure", "load",
                                                    "replace", path, NULL},
-                                  false);
+                                  is_part);
 
     (void)unlink(path);
-    if (rc) {
+    return rc == 0;
+}
+
+static int
+configuration_load(struct mu_tool *tool, const struct restore *restore)
+{
+    const char *connections = mu_setup_remote_stage(
+        tool, (struct mu_span){(const unsigned char *)restore->cib->data, restore->cib->size});
+    bool is_loaded =
+        !connections || xml_load(tool, restore, connections, strlen(connections), true);
+
+    if (is_loaded && connections && mu_setup_remote_stage_wait(tool)) {
+        return MU_TOOL_FAILED;
+    }
+    if (!is_loaded || !xml_load(tool, restore, restore->cib->data, restore->cib->size, false)) {
         return mu_tool_fail(tool, "cannot load the configuration; check "
                                   "\"muster status\", then run this command "
                                   "again");

@@ -344,3 +344,21 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
     }
     return code;
 }
+
+int
+mu_setup_self_fencing_refuse(struct mu_tool *tool)
+{
+    static const char *const options[] = {"--self-fencing", "--no-self-fencing", "--outage",
+                                          "--witness"};
+
+    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+        if (mu_arguments_has(tool, options[i])) {
+            return mu_tool_usage(tool,
+                                 "cannot use %s for a remote node: it fences itself if it has a "
+                                 "watchdog and the cluster property self-fencing is true; omit "
+                                 "the option",
+                                 options[i]);
+        }
+    }
+    return MU_TOOL_OK;
+}

@@ -33,6 +33,9 @@ struct mu_setup_self_fencing {
 MU_NODISCARD int mu_setup_self_fencing_read(struct mu_tool *tool,
                                             struct mu_setup_self_fencing *ret_choice);
 
+/* Refuses all these options, for a command about remote nodes. Returns an exit code. */
+MU_NODISCARD int mu_setup_self_fencing_refuse(struct mu_tool *tool);
+
 /* Prints what 'choice' would do, as indented lines of a plan. 'conf' is the cluster's
  * corosync.conf, or null if that is not known yet. */
 void mu_setup_self_fencing_preview(struct mu_tool *tool, const struct mu_setup_self_fencing *choice,

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/setup/setup.h"
 
+#include "base/name_ranges.h"
 #include "base/text.h"
+#include "base/vec.h"
 #include "tools/common/field.h"
+
+enum { NAMES_LENGTH_MAX = 400 };
 
 int
 mu_setup_confirm(const struct mu_tool *tool, const char *question)
@@ -30,7 +34,8 @@ is_on(const json_t *resource, const char *node)
     json_array_foreach(json_object_get(resource, "nodes"), i, place)
     {
         if (!node || mu_text_equal_or_null(json_string_value(place), node)) {
-            return mu_field_is(resource, "kind", "primitive");
+            return mu_field_is(resource, "kind", "primitive") &&
+                   !mu_field_text(resource, "remote_node");
         }
     }
     return false;
@@ -40,6 +45,7 @@ const char *
 mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
                       const char *node, bool is_unmanaged)
 {
+    MU_VEC(const char *) ids = {0};
     struct mu_text_buffer text;
     const json_t *one;
     size_t i;
@@ -51,7 +57,11 @@ mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
             mu_field_is_true(one, "managed") != is_unmanaged) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
                                mu_field_text(one, "id"));
+            *mu_vec_add(&tool->arena, &ids) = mu_field_text(one, "id");
         }
+    }
+    if (text.length > NAMES_LENGTH_MAX) {
+        return mu_name_ranges_format(&tool->arena, ids.items, ids.count, NAMES_LENGTH_MAX);
     }
     return text.length > 0 ? text.data : "";
 }

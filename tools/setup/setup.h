@@ -32,9 +32,13 @@ MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool,
 const char *mu_setup_message(struct mu_tool *tool, const char *fallback);
 
 /* Returns the managed or the unmanaged resources of 'status' that run on 'node'
- * (null: on any), with commas between them; "" for none. */
+ * (null: on any), with commas between them; "" for none. Connections
+ * are left out. */
 const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
                                   const char *node, bool is_unmanaged);
+
+/* Moves all resources off the node 'name'. Returns an exit code. */
+MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, const char *name);
 
 /* Lets machines join this member for a time (0: the usual one), in the
  * background, and prints what to say on the first of them. Returns an exit

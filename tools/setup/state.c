@@ -52,6 +52,12 @@ mu_setup_state_run_directory(struct mu_tool *tool)
     return mu_arena_strdup(&tool->arena, settings.run_folder);
 }
 
+uint16_t
+mu_setup_state_remote_port(struct mu_tool *tool)
+{
+    return (uint16_t)settings_read(tool).remote_port;
+}
+
 bool
 mu_setup_state_has_config(struct mu_tool *tool)
 {

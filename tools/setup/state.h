@@ -8,6 +8,7 @@
  * only under the lock that a running daemon holds. */
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/attr.h"
 #include "tools/common/tool.h"
@@ -18,10 +19,13 @@ const char *mu_setup_state_directory(struct mu_tool *tool);
 /* Returns the run directory, likewise. */
 const char *mu_setup_state_run_directory(struct mu_tool *tool);
 
+/* Returns the port of muster-remoted, likewise. */
+uint16_t mu_setup_state_remote_port(struct mu_tool *tool);
+
 /* Returns whether the directory holds a stored configuration. */
 bool mu_setup_state_has_config(struct mu_tool *tool);
 
-/* Stops musterd, under systemd or not, and waits for it. Returns an exit code.
+/* Stops the daemon, under systemd or not, and waits for it. Returns an exit code.
  */
 MU_NODISCARD int mu_setup_state_stop_daemon(struct mu_tool *tool);
 

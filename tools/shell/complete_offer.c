@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/config.h"
 #include "tools/common/agents.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
@@ -83,6 +84,21 @@ offer_jobs(const struct mu_complete *complete)
 }
 
 static void
+offer_implied_nodes(const struct mu_complete *complete)
+{
+    const struct mu_config *config;
+
+    if (mu_config_read(&complete->tool->arena, complete->cib, MU_CONFIG_LENIENT, &config, NULL)) {
+        return;
+    }
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        if (config->nodes[i].is_implied) {
+            mu_complete_offer(complete, config->nodes[i].name, "remote");
+        }
+    }
+}
+
+static void
 offer_names(const struct mu_complete *complete, const struct kind *kind)
 {
     const struct mu_doc_element *root =
@@ -101,6 +117,9 @@ offer_names(const struct mu_complete *complete, const struct kind *kind)
                                   type ? type : kind->elements[i]);
             }
         }
+    }
+    if (root && strcmp(kind->name, "NODE") == 0) {
+        offer_implied_nodes(complete);
     }
 }
 

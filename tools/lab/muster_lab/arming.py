@@ -50,17 +50,22 @@ def arm(options: dict[str, Any]) -> None:
     wait_leases(lab, count, "armed" if has_third_voter else "unarmed")
 
 
-def read_leases(lab: str, by: str) -> dict[str, dict[str, Any]]:
-    """Return the lease of each node, as the daemon of node 'by' reports it; {} without one."""
+def read_nodes(lab: str, by: str) -> dict[str, dict[str, Any]]:
+    """Return the status of each node, as the daemon of node 'by' reports it; {} without one."""
     node = ready_node(lab, by)
     try:
         # Its exit status also tells the health of the cluster.
         done = subprocess.run(exec_command(node, ["muster", "status", "--format", "json"]),
                               env=node["environment"], capture_output=True, check=False,
                               timeout=ARMED_S)
-        return {one["name"]: one.get("lease") or {} for one in json.loads(done.stdout)["nodes"]}
+        return {one["name"]: one for one in json.loads(done.stdout)["nodes"]}
     except (subprocess.TimeoutExpired, ValueError, KeyError):
         return {}
+
+
+def read_leases(lab: str, by: str) -> dict[str, dict[str, Any]]:
+    """Return the lease of each node, likewise."""
+    return {name: node.get("lease") or {} for name, node in read_nodes(lab, by).items()}
 
 
 def wait_leases(lab: str, count: int, state: str) -> None:

@@ -17,10 +17,12 @@ import time
 from typing import Any, NamedTuple
 
 from muster_lab import kernel
-from muster_lab.place import LabError, Places, node_names
+from muster_lab.place import LabError, Places, worker_names
 
 CLONE_NEWCGROUP = 0x2000000
 CONTROLLERS = frozenset(("cpu", "cpuacct", "memory"))
+# Of cgroup v1; container runtimes fail without them.
+CONTAINER_CONTROLLERS = frozenset(("devices", "freezer", "pids"))
 LEAF = "system"
 MOUNT_FOLDER = "/sys/fs/cgroup"
 # Short, so that a throttled node does not stall for long.
@@ -41,8 +43,9 @@ class Hierarchy(NamedTuple):
     top: str  # The cgroup of the lab.
 
 
-def parse_limits(option: str, text: str | None, count: int) -> dict[str, float]:
+def parse_limits(option: str, text: str | None, names: list[str]) -> dict[str, float]:
     """Return the limits of --cpus or --memory by node name."""
+    count = len(names)
     words = text.split(",") if text is not None else ["max"]
     if len(words) not in (1, count):
         raise LabError(f'invalid value "{text}" for {option}: expected one value for all'
@@ -53,7 +56,7 @@ def parse_limits(option: str, text: str | None, count: int) -> dict[str, float]:
         if word != "max" and not (re.fullmatch(pattern, word) and least <= float(word) < 1e8):
             raise LabError(f'invalid value "{word}" for {option}: expected a number of'
                            f' {unit}, at least {least}, or "max"')
-    return {node: float(word) for node, word in zip(node_names(count), words * count, strict=False)
+    return {node: float(word) for node, word in zip(names, words * count, strict=False)
             if word != "max"}
 
 
@@ -68,7 +71,8 @@ def passed_on(folder: str) -> frozenset[str]:
     return CONTROLLERS.intersection(kernel.read_text(f"{folder}/cgroup.subtree_control").split())
 
 
-def find_hierarchies(name: str, needs_controllers: bool) -> list[Hierarchy]:
+def find_hierarchies(name: str, needs_controllers: bool,
+                     known: frozenset[str] = CONTROLLERS) -> list[Hierarchy]:
     """Return the hierarchies of interest, with 'name' as the lab's cgroup."""
     own = dict(line.split(":", 2)[1:] for line in
                kernel.read_text("/proc/self/cgroup").splitlines())
@@ -76,7 +80,7 @@ def find_hierarchies(name: str, needs_controllers: bool) -> list[Hierarchy]:
     for line in kernel.read_text("/proc/self/mountinfo").splitlines():
         fields = line.split()
         root, mount_point, kind = fields[3].rstrip("/"), fields[4], fields[-3]
-        controllers = CONTROLLERS.intersection(fields[-1].split(","))
+        controllers = known.intersection(fields[-1].split(","))
         key = next((key for key in own if controllers.intersection(key.split(","))), "")
         if not mount_point.startswith(MOUNT_FOLDER) or key not in own \
                 or kind != ("cgroup" if key else "cgroup2") \
@@ -120,15 +124,17 @@ class Cgroups:
 
     def __init__(self, options: dict[str, Any], places: Places) -> None:
         self.places = places
-        self.nodes = node_names(options["count"])
+        self.nodes = frozenset(worker_names(options))
         self.limits = {"cpu": options["cpus"], "memory": options["memory"]}
+        self.has_containers = bool(options["containers"])
         self.name = f"muster-lab.{options['lab']}.{os.urandom(4).hex()}"
         self.hierarchies: list[Hierarchy] = []
         self.unthrottled: int | None = None
 
     def create(self) -> None:
         """In the keeper: create the lab's cgroup wherever that is permitted."""
-        found = find_hierarchies(self.name, any(self.limits.values()))
+        known = CONTROLLERS | CONTAINER_CONTROLLERS if self.has_containers else CONTROLLERS
+        found = find_hierarchies(self.name, any(self.limits.values()), known)
         kernel.write_text(self.places.cgroups, json.dumps([one.top for one in found]))
         start_cleaner([one.top for one in found])
         for hierarchy in found:
@@ -192,6 +198,9 @@ class Cgroups:
     def mount_sys(self, node: str) -> None:
         """In a node: mount /sys, in which only the node's own cgroups are visible."""
         flags = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
+        if self.has_containers:
+            self.replace_sys(node, flags)
+            return
         held = {hierarchy.mount_point: os.open(folder, os.O_PATH)
                 for hierarchy, folder in self.of_node(node)}
         kernel.mount("sysfs", "/sys", "sysfs", flags)
@@ -201,6 +210,18 @@ class Cgroups:
             os.makedirs(mount_point, exist_ok=True)
             kernel.mount(f"/proc/self/fd/{descriptor}", mount_point, None, kernel.MS_BIND)
             os.close(descriptor)
+
+    def replace_sys(self, node: str, flags: int) -> None:
+        """Container runtimes search the mount table, so it must not list the host's cgroups."""
+        hierarchies = [hierarchy for hierarchy, _ in self.of_node(node)]
+        kernel.unmount("/sys")
+        kernel.mount("sysfs", "/sys", "sysfs", flags)
+        if all(one.mount_point != MOUNT_FOLDER for one in hierarchies):
+            kernel.mount("tmpfs", MOUNT_FOLDER, "tmpfs", flags, "mode=755")
+        for one in hierarchies:
+            os.makedirs(one.mount_point, exist_ok=True)
+            kernel.mount("cgroup", one.mount_point, "cgroup" if one.version == 1 else "cgroup2",
+                         flags, ",".join(one.controllers) if one.version == 1 else None)
 
 
 def join_file(hierarchy: Hierarchy) -> str:

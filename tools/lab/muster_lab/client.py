@@ -50,7 +50,7 @@ def keeper_pid(places):
 
 
 def node_status(lab, name):
-    for node in request(lab, op="status")["nodes"]:
+    for node in request(lab, op="status", node=name)["nodes"]:
         if node["name"] == name:
             return node
     raise LabError(f'node "{name}" not found in lab "{lab}"')
@@ -83,10 +83,10 @@ def exec_command(node, command):
             *enter, "--cgroup", "--", *command]
 
 
-def wait_until(condition, timeout_s):
+def wait_until(condition, timeout_s, pause_s=0.05):
     deadline = time.monotonic() + timeout_s
     while not condition():
         if time.monotonic() > deadline:
             return False
-        time.sleep(0.05)
+        time.sleep(pause_s)
     return True

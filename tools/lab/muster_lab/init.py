@@ -11,14 +11,15 @@ import subprocess
 import time
 import uuid
 
-from muster_lab import guard
+from muster_lab import containers, guard, remotes
 from muster_lab.guard import CRASH_SIGNALS
 from muster_lab.kernel import (
     MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_REC, MS_SLAVE, mount,
     read_text, set_process_name, set_session_priority, write_text)
 from muster_lab.place import (
     CLIENT, QNETD, WATCHDOG, WITNESS, WITNESS_KEYS, Places, address_of, corosync_conf,
-    disk_paths, has_watchdog, machine_names, node_environment)
+    disk_paths, has_guard, has_watchdog, is_remote, is_spare, machine_names, node_environment,
+    prefix_length)
 
 # Written by nodes, so each has its own layer over the machine's.
 LAYERS = ("etc", "usr", "var/lib", "var/cache", "var/spool", "opt", "srv")
@@ -82,13 +83,15 @@ class NodeInit:
             os.makedirs(WITNESS_KEYS, 0o750, exist_ok=True)
         self.set_up_identity()
         self.set_up_network()
+        if self.options["containers"] == "docker" and self.node not in (QNETD, WITNESS):
+            self.start(["dockerd"], "dockerd.log")
+            os.waitpid(self.start(["sh", "-c", containers.DOCKER_WAIT], "dockerd.log"), 0)
         self.say_ready()
-        if self.options["daemon"] and (
-                self.node == WITNESS or has_watchdog(self.options, self.node)):
+        if self.options["daemon"] and has_guard(self.options, self.node):
             self.guard.start()
         if self.node == WITNESS:
             self.reap()
-        if self.node != QNETD:
+        if self.node != QNETD and not is_remote(self.node):
             self.start_corosync()
         if self.wants_musterd:
             self.start_musterd()
@@ -106,10 +109,14 @@ class NodeInit:
         mount(self.places.run, shared, None, MS_BIND)
         for name in LAYERS:
             self.mount_layer(name)
+        if self.options["containers"]:
+            containers.set_up(self.disk)
         self.mount_log()
         self.mount_tmp()
         if has_watchdog(self.options, self.node):
             self.set_up_self_fencing()
+        if self.options["has_key"] and not os.path.exists(f"{self.disk}/machine-id"):
+            self.install_key()
         mount("tmpfs", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755")
         mount("tmpfs", "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777")
         self.cgroups.mount_sys(self.node)
@@ -121,10 +128,18 @@ class NodeInit:
 
     def set_up_self_fencing(self):
         devices = {path: self.places.shared_disk(self.node, number)
-                   for number, path in enumerate(disk_paths(self.options), 1)}
+                   for number, path in enumerate(disk_paths(self.options), 1)
+                   if not is_remote(self.node)}
         devices[WATCHDOG] = self.places.watchdog(self.node)
         guard.mount_devices(f"{self.disk}/.dev", devices)
-        if not os.path.exists(f"{self.disk}/machine-id"):  # The first boot.
+
+    def install_key(self):
+        """At the first boot. A remote node gets only the key that is derived for it."""
+        remotes.hide_host_keys(keeps_shared=bool(self.options["remoted"]))
+        if is_remote(self.node):
+            if not is_spare(self.options, self.node):
+                remotes.install_key(self.places.authkey, self.node)
+        elif self.node not in (QNETD, WITNESS):
             os.makedirs("/etc/corosync", exist_ok=True)
             shutil.copy(self.places.authkey, "/etc/corosync/authkey")
 
@@ -222,8 +237,10 @@ class NodeInit:
         if os.path.lexists("/etc/resolv.conf"):
             os.unlink("/etc/resolv.conf")
         write_text("/etc/resolv.conf", "# none in a lab\n")
-        write_text("/etc/corosync/corosync.conf",
-                   corosync_conf(self.options))
+        if not is_remote(self.node):
+            write_text("/etc/corosync/corosync.conf", corosync_conf(self.options))
+        elif os.path.isdir("/etc/corosync") and not os.path.exists(f"{self.disk}/machine-id"):
+            shutil.rmtree("/etc/corosync")
         marker = f"{self.disk}/machine-id"
         if not os.path.exists(marker):
             write_text(marker, uuid.uuid4().hex + "\n")
@@ -235,8 +252,10 @@ class NodeInit:
 
     def set_up_network(self):
         address = address_of(self.options, self.node)
-        batch = (f"link set lo up\n"
-                 f"addr add {address}/24 brd + dev eth0\n"
+        # The multicasts of IPv6 autoconfiguration cost the square of the number of machines.
+        quiet = "link set eth0 addrgenmode none\n" if is_remote(self.node) else ""
+        batch = (f"link set lo up\n{quiet}"
+                 f"addr add {address}/{prefix_length(self.options)} brd + dev eth0\n"
                  f"link set eth0 up\n")
         subprocess.run(["ip", "-batch", "-"], input=batch, text=True,
                        check=True, stdout=subprocess.DEVNULL)
@@ -275,7 +294,11 @@ class NodeInit:
                           CLOSE_TO_REAL_TIME)
 
     def start_musterd(self):
-        """Or, on the quorum server, the daemon that takes its place."""
+        """Or, on the quorum server or a remote node, the daemon that takes its place."""
+        if is_remote(self.node):
+            self.musterd_pid = self.start([self.options["remoted"] or "muster-remoted"],
+                                          "musterd.log")
+            return
         if self.node == QNETD:
             os.makedirs("/run/corosync-qnetd", exist_ok=True)
             self.musterd_pid = self.start(["corosync-qnetd", "-f", "-s", "off"],

@@ -18,7 +18,7 @@ from muster_lab.init import RESTART_COROSYNC_SIGNAL
 from muster_lab.loop import Journal, Loop
 from muster_lab.machines import Machines
 from muster_lab.place import (
-    OTHER_HOSTS, WITNESS, LabError, Places, has_watchdog, node_names)
+    OTHER_HOSTS, WITNESS, LabError, Places, has_guard, is_remote, node_names)
 from muster_lab.switch import PowerSwitch
 from muster_lab.trace import AgentTrace
 
@@ -55,6 +55,8 @@ class Keeper:
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWNET)
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)
         self.set_up_disk()
+        if self.options["has_key"]:
+            self.set_up_key()
         if self.options["watchdog"]:
             self.set_up_self_fencing()
         self.machines.set_up_bridge()
@@ -75,10 +77,12 @@ class Keeper:
             cgroups.remove(self.places)
             self.places.remove()
 
-    def set_up_self_fencing(self):
+    def set_up_key(self):
         with open(self.places.authkey, "wb") as file:
             os.fchmod(file.fileno(), 0o400)
             file.write(os.urandom(256))
+
+    def set_up_self_fencing(self):
         os.makedirs(self.places.devices)
         self.disks.start()
 
@@ -157,7 +161,7 @@ class Keeper:
     def listen(self, path, handler):
         server = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         server.bind(path)
-        server.listen(64)
+        server.listen(1024)
         server.setblocking(False)
         self.loop.watch(server, lambda: self.accept(server, handler))
 
@@ -202,7 +206,8 @@ class Keeper:
             reply(ok=True, lab=self.options["lab"], options=self.options,
                   trace=self.trace is not None,
                   nodes=[self.describe(node)
-                         for node in self.machines.nodes.values()])
+                         for node in self.machines.nodes.values()
+                         if request.get("node") in (None, node.name)])
         elif op == "down":
             self.loop.end()
             reply(ok=True)
@@ -256,7 +261,7 @@ class Keeper:
             self.on_guard_request(op.replace("-daemon", "-guard"), node, reply)
             return
         elif op == "restart-corosync":
-            if node.name in OTHER_HOSTS:
+            if node.name in OTHER_HOSTS or is_remote(node.name):
                 raise LabError(f'"{node.name}" is not a cluster node, and runs no Corosync')
             os.kill(node.pid, RESTART_COROSYNC_SIGNAL)
             self.journal.log(op, node=node.name)
@@ -272,7 +277,7 @@ class Keeper:
         reply(ok=True, node=self.describe(node))
 
     def on_guard_request(self, op, node, reply):
-        if node.name != WITNESS and not has_watchdog(self.options, node.name):
+        if not has_guard(self.options, node.name):
             raise LabError(f'node "{node.name}" runs no guard; only the cluster nodes'
                            ' of a lab created with "--watchdog" and its witness do')
         old = [] if op == "start-guard" else [
@@ -301,7 +306,7 @@ class Keeper:
         """It may be moving its services away: that is not waited for."""
         if looks_count and node.pid and any(
                 kernel.read_text(f"/proc/{pid}/comm").strip()
-                in ("musterd", "corosync-qnetd")
+                in ("musterd", "muster-remoted", "corosync-qnetd")
                 for pid in kernel.pids_in(node.namespace)):
             self.loop.after(STOP_LOOK_MS, lambda: self.reply_when_stopped(
                 node, reply, looks_count - 1))

@@ -9,12 +9,12 @@ import shutil
 import signal
 import subprocess
 
-from muster_lab import arming, cgroups, kernel
+from muster_lab import arming, cgroups, containers, kernel, remotes
 from muster_lab.client import (
     exec_command, keeper_pid, ready_node, request, wait_until)
 from muster_lab.keeper import Keeper
 from muster_lab.place import (
-    DISK_DIR, DISKS_MAX, NODES_MAX, PATH, LabError, Places, node_names)
+    DISK_DIR, DISKS_MAX, NODES_MAX, PATH, LabError, Places, node_names, worker_names)
 
 # A slow machine may need it; one that is well never does.
 QUORUM_S = 120
@@ -24,6 +24,7 @@ def up(arguments):
     places = Places(arguments.name)
     arguments.tree = arguments.tree or own_tree(arguments)
     check_self_fencing(arguments)
+    remotes.check_options(arguments)
     check_can_up(arguments, places)
     cgroups.remove(places)
     places.remove()
@@ -40,13 +41,15 @@ def up(arguments):
                 wait_answered(arguments.name, options["count"])
         if options["watchdog"] and not arguments.no_arm:
             arming.arm(options)
+        if options["remote"] and not arguments.no_connect:
+            remotes.connect(options, has_switch=not options["watchdog"] or arguments.no_arm)
     except BaseException:
         # What went wrong first is what people have to hear.
         with contextlib.suppress(LabError):
             down(places)
         raise
     print(f"lab '{arguments.name}' is up: "
-          + ", ".join(node_names(options["count"])))
+          + ", ".join(node_names(options["count"]) + remotes.summary(options)))
 
 
 def own_tree(arguments):
@@ -90,6 +93,8 @@ def check_can_up(arguments, places):
         if not shutil.which(program, path=PATH):
             raise LabError(f'program "{program}" is not installed; install it, or run'
                            " cts/packages in the source tree")
+    if arguments.containers:
+        containers.check_installed(arguments.containers)
     has_daemon = (arguments.no_daemon or arguments.build or arguments.tree
                   or arguments.musterd or shutil.which("musterd", path=PATH))
     if not has_daemon:
@@ -111,11 +116,15 @@ def prepare_options(arguments, places):
         trees.append(own)
     share = [os.path.abspath(path) for path in arguments.share]
     musterd = arguments.musterd and os.path.abspath(arguments.musterd)
-    if musterd:
-        share.append(os.path.dirname(musterd))
+    remoted = arguments.remoted and os.path.abspath(arguments.remoted)
+    share += [os.path.dirname(program) for program in (musterd, remoted) if program]
+    counts = {"count": arguments.count, "remote": arguments.remote or 0, "spare": arguments.spare}
     environment = dict(item.split("=", 1) for item in arguments.env)
     return {
-        "lab": arguments.name, "count": arguments.count,
+        "lab": arguments.name, **counts, "remoted": remoted,
+        "has_key": bool(arguments.watchdog or arguments.remote is not None or arguments.spare
+                        or arguments.containers),
+        "containers": arguments.containers,
         "daemon": not arguments.no_daemon, "musterd": musterd,
         "trees": trees, "share": share, "in_memory": arguments.in_memory,
         "environment": environment,
@@ -125,8 +134,8 @@ def prepare_options(arguments, places):
         "watchdog": arguments.watchdog, "witness": arguments.witness,
         "disks": arguments.disks, "outage": arguments.outage,
         "boot_delay_ms": arguments.boot_delay, "trace": arguments.trace,
-        "cpus": cgroups.parse_limits("--cpus", arguments.cpus, arguments.count),
-        "memory": cgroups.parse_limits("--memory", arguments.memory, arguments.count),
+        "cpus": cgroups.parse_limits("--cpus", arguments.cpus, worker_names(counts)),
+        "memory": cgroups.parse_limits("--memory", arguments.memory, worker_names(counts)),
         "owner": arguments.owner}
 
 
@@ -182,7 +191,7 @@ def start_keeper(options, places):
             os._exit(1)
         os._exit(0)
     wait_until(lambda: os.path.exists(f"{places.power}/socket")
-               or os.waitpid(pid, os.WNOHANG)[0], 60)
+               or os.waitpid(pid, os.WNOHANG)[0], 60 + len(worker_names(options)))
     try:
         request(options["lab"], op="status")
     except LabError as error:

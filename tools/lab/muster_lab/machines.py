@@ -13,8 +13,10 @@ from muster_lab.cgroups import Cgroups
 from muster_lab.init import NodeInit
 from muster_lab.place import (
     KEEPER_HOST, LabError, address_of, has_watchdog, machine_names,
-    node_environment)
+    node_environment, prefix_length)
 from muster_lab.reset_line import ResetLine
+
+NAMES_SHOWN_MAX = 40
 
 
 class Node:
@@ -59,9 +61,12 @@ class Machines:
 
     def find(self, name):
         if name not in self.nodes:
+            names = list(self.nodes)
+            if len(names) > NAMES_SHOWN_MAX:
+                names[NAMES_SHOWN_MAX - 4:-3] = ["..."]
             raise LabError(f'node "{name}" not found in lab'
                            f' "{self.options["lab"]}";'
-                           f" its nodes are {', '.join(self.nodes)}")
+                           f" its nodes are {', '.join(names)}")
         return self.nodes[name]
 
     def of_namespace(self, namespace):
@@ -74,7 +79,7 @@ class Machines:
         self.ip(f"link set lo up\n"
                 f"link add {self.bridge} address 02:00:00:00:00:fe type bridge stp_state 0"
                 f" forward_delay 0 mcast_snooping 0\n"
-                f"addr add {address}/24 dev {self.bridge}\n"
+                f"addr add {address}/{prefix_length(self.options)} dev {self.bridge}\n"
                 f"link set {self.bridge} up\n")
 
     @staticmethod
@@ -120,9 +125,10 @@ class Machines:
         self.journal.log("boot", node=node.name, boot_id=node.boot_id)
 
     def plug_in(self, node):
-        mac = f"02:77:00:00:00:{node.number:02x}"
+        mac = f"02:77:00:00:{node.number >> 8:02x}:{node.number & 255:02x}"
         self.ip(f"link add {node.port} type veth peer name eth0"
                 f" address {mac} netns {node.pid}\n"
+                f"link set {node.port} addrgenmode none\n"
                 f"link set {node.port} up\n")
         if not node.is_isolated:
             kernel.set_port_bridge(node.port, self.bridge)
@@ -230,10 +236,10 @@ class Machines:
             self.boot_later(node)
 
     def end_all(self):
-        for node in self.nodes.values():
-            if node.pid:
-                os.kill(node.pid, signal.SIGKILL)
-                os.waitpid(node.pid, 0)
+        pids = [node.pid for node in self.nodes.values() if node.pid]
+        kernel.send_signal(pids, signal.SIGKILL)
+        for pid in pids:
+            os.waitpid(pid, 0)
 
     # -- network, processes, description
 

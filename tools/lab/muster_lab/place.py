@@ -17,6 +17,10 @@ WATCHDOG = "/dev/watchdog"
 DISKS_MAX = 3
 KEEPER_HOST = 254
 NODES_MAX = 32
+REMOTE = "remote"
+REMOTES_MAX = 1000
+REMOTES_PER_OCTET = 250
+BRIDGE_PORTS_MAX = 1023
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
@@ -68,9 +72,27 @@ def node_names(count):
     return [f"node{number}" for number in range(1, count + 1)]
 
 
+def remote_names(count):
+    return [f"{REMOTE}{number}" for number in range(1, count + 1)]
+
+
+def is_remote(name):
+    """Whether the machine is a remote node, or a spare that can become one."""
+    return name.startswith(REMOTE)
+
+
+def is_spare(options, name):
+    return is_remote(name) and int(name[len(REMOTE):]) > options["remote"]
+
+
+def worker_names(options):
+    """The machines that can run resources."""
+    return node_names(options["count"]) + remote_names(options["remote"] + options["spare"])
+
+
 def machine_names(options):
     """The nodes, and the machines that are not in the cluster."""
-    return node_names(options["count"]) + [CLIENT] + \
+    return worker_names(options) + [CLIENT] + \
         ([QNETD] if options["quorum_device"] else []) + \
         ([WITNESS] if options["witness"] else [])
 
@@ -79,12 +101,25 @@ def has_watchdog(options, node):
     return options["watchdog"] and node not in OTHER_HOSTS
 
 
+def has_guard(options, node):
+    """On a remote node, muster-remoted feeds the watchdog."""
+    return node == WITNESS or (has_watchdog(options, node) and not is_remote(node))
+
+
 def disk_paths(options):
     """The shared disks, as the nodes name them."""
     return [f"/dev/sbd{number}" for number in range(1, options["disks"] + 1)]
 
 
+def prefix_length(options):
+    return 16 if options["remote"] or options["spare"] else 24
+
+
 def address_of(options, node):
+    if is_remote(node):
+        head, _, octet = options["network"].rpartition(".")
+        block, host = divmod(int(node[len(REMOTE):]) - 1, REMOTES_PER_OCTET)
+        return f"{head}.{(int(octet) + 1 + block) % 256}.{host + 1}"
     host = OTHER_HOSTS.get(node) or int(node[len("node"):])
     return f"{options['network']}.{host}"
 
@@ -98,7 +133,7 @@ def quorum_device_lines(options):
 
 
 def corosync_conf(options):
-    cipher, digest = ("aes256", "sha256") if options["watchdog"] else ("none", "none")
+    cipher, digest = ("aes256", "sha256") if options["has_key"] else ("none", "none")
     lines = [
         "totem {", " version: 2", f" cluster_name: {options['lab']}",
         " transport: knet", f" crypto_cipher: {cipher}", f" crypto_hash: {digest}",

@@ -5,7 +5,7 @@
 import collections
 
 from muster_lab import kernel
-from muster_lab.place import LabError, node_names
+from muster_lab.place import LabError, worker_names
 
 MODES = ("ok", "fail", "hang", "slow")
 ACTIONS = ("on", "off", "reboot", "status")
@@ -45,7 +45,7 @@ class PowerSwitch:
                              node=plug)
             self.held.append(reply)
         elif action == "list":
-            reply(ok=True, plugs=node_names(self.machines.options["count"]))
+            reply(ok=True, plugs=worker_names(self.machines.options))
         elif action == "monitor":
             reply(ok=True)
         elif action not in ACTIONS:

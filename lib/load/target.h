@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_DAEMON_LOAD_TARGET_H
-#define MU_DAEMON_LOAD_TARGET_H
+#ifndef MU_LOAD_TARGET_H
+#define MU_LOAD_TARGET_H
 
-/* Target: a resource that is active on this node, and how to recognize its processes.
+/* Target: a resource that is active on a node, and how to recognize its processes.
  *
  * Most processes inherit the resource's name in their environment. Some services overwrite or
  * clear theirs, and others are started by systemd, libvirt or a container runtime; those have
- * further signs. No I/O happens here. */
+ * further signs. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/arena.h"
-#include "replica/state.h"
 
 struct mu_load_target {
     const char *id;
@@ -27,18 +26,14 @@ struct mu_load_targets {
     uint32_t count;
 };
 
-/* Describes one resource. The result borrows nothing. */
-struct mu_load_target mu_load_target_make(const struct mu_config *config, const char *id,
-                                          struct mu_arena *arena);
+/* Orders targets by id, for qsort(). */
+int mu_load_target_compare(const void *a, const void *b);
 
-/* Lists the resources that are active on a node. The result borrows nothing. */
-struct mu_load_targets mu_load_targets_list(const struct mu_state *state, uint32_t node_id,
+/* Returns a copy that borrows nothing. */
+struct mu_load_targets mu_load_targets_copy(const struct mu_load_targets *targets,
                                             struct mu_arena *arena);
-
-/* Returns a checksum of what that list is made of. */
-uint64_t mu_load_targets_sum(const struct mu_state *state, uint32_t node_id);
 
 /* Returns the index of 'id', or UINT32_MAX. */
 uint32_t mu_load_targets_find(const struct mu_load_targets *targets, const char *id);
 
-#endif /* MU_DAEMON_LOAD_TARGET_H */
+#endif /* MU_LOAD_TARGET_H */

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemon/load/target.h"
+#include "replica/load_targets.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/digest.h"
 #include "base/text.h"
-#include "daemon/exec/agent_unit.h"
 #include "model/names.h"
+#include "model/unit_name.h"
 #include "replica/evidence.h"
+#include "replica/remotes.h"
 
 /* OCF agents that configure the kernel, or only keep a state. */
 static const char PROCESSLESS[] =
@@ -87,23 +88,19 @@ mu_load_target_make(const struct mu_config *config, const char *id, struct mu_ar
                     argument_make(resource, parameter_get(resource, SERVICES[i].parameter), arena);
             }
         }
-    } else if (mu_agent_unit_name(resource->type, unit, sizeof(unit)) == 0) {
+    } else if (mu_unit_name_make(resource->type, unit, sizeof(unit)) == 0) {
         target.unit = mu_arena_strdup(arena, unit);
         target.is_processless = strstr(unit, ".mount") != NULL;
     }
     return target;
 }
 
+/* A connection is part of musterd, and a member can hold hundreds. */
 static bool
 is_active(const struct mu_state *state, const struct mu_state_history *row)
 {
-    return row->slot == MU_SLOT_LAST && mu_evidence_hold(state, row) == MU_HOLD_YES;
-}
-
-static int
-target_compare(const void *a, const void *b)
-{
-    return strcmp(((const struct mu_load_target *)a)->id, ((const struct mu_load_target *)b)->id);
+    return row->slot == MU_SLOT_LAST && mu_evidence_hold(state, row) == MU_HOLD_YES &&
+           (state->remotes_count == 0 || !mu_remotes_find_by_connection(state, row->op.resource));
 }
 
 struct mu_load_targets
@@ -119,7 +116,7 @@ mu_load_targets_list(const struct mu_state *state, uint32_t node_id, struct mu_a
                 mu_load_target_make(state->config, history->rows[i].op.resource, arena);
         }
     }
-    qsort(items, count, sizeof(*items), target_compare);
+    qsort(items, count, sizeof(*items), mu_load_target_compare);
     return (struct mu_load_targets){.items = items, .count = count};
 }
 
@@ -135,16 +132,4 @@ mu_load_targets_sum(const struct mu_state *state, uint32_t node_id)
         sum += is_active(state, &history->rows[i]) ? mu_digest_of(id, strlen(id)).low : 0;
     }
     return sum;
-}
-
-uint32_t
-mu_load_targets_find(const struct mu_load_targets *targets, const char *id)
-{
-    const struct mu_load_target key = {.id = id};
-    const struct mu_load_target *found =
-        targets->count > 0
-            ? bsearch(&key, targets->items, targets->count, sizeof(key), target_compare)
-            : NULL;
-
-    return found ? (uint32_t)(found - targets->items) : UINT32_MAX;
 }

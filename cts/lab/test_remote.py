@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A service on a remote node: its start, the takeover of its connection, and fencing."""
+
+from lab import GATE, GATE_AGENT, Lab, LabTest, run_tests
+
+# Each start leaves a line.
+AGENT = GATE_AGENT.replace("start | stop)\n", 'start | stop)\n    echo "$1" >>/run/calls\n')
+
+
+class Remote(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, remote=2)
+
+    def host(self, by):
+        return self.lab.nodes_told(by).get("remote1", {}).get("connection_host")
+
+    def runs_on(self):
+        return [node for node, _ in self.lab.both("/run/gate-web")]
+
+    def calls(self):
+        return self.lab.shell("remote1", "cat /run/calls", check=False).split()
+
+    def test_a_service_outlasts_its_connection_host_and_then_its_node(self):
+        lab = self.lab
+        lab.install_agent("Gate", AGENT)
+        lab.run("remote1", "touch", "/run/gate-web-start-shut")
+        self.good("configure", "load", "update", "-", text=f"""
+            primitive web {GATE} op start timeout=3600s op monitor interval=1s
+            location first web 200: remote1
+            location second web 100: remote2
+            """)
+        lab.wait(self.calls, "the start runs on remote1")
+
+        host = lab.wait(lambda: self.host("node1"), "remote1 has a connection host")
+        other = next(node for node in lab.nodes if node != host)
+        lab.cut(host)
+        lab.wait(lambda: self.host(other) not in (None, host), "another member has taken over")
+        lab.run("remote1", "rm", "/run/gate-web-start-shut")
+        lab.wait(lambda: self.runs_on() == ["remote1"], "web runs")
+        self.settle(other)
+        self.assertEqual(self.calls(), ["start"])
+
+        lab.run("remote1", "rm", "/run/gate-web")
+        lab.wait(lambda: self.calls() == ["start", "stop", "start"],
+                 "the monitor of the new connection host has web recovered")
+
+        lab.cut("remote1")
+        lab.wait(lambda: self.runs_on() == ["remote2"], "web runs on remote2")
+        self.assertIn("remote1", [event["node"] for event in lab.events("power-confirmed")])
+
+
+if __name__ == "__main__":
+    run_tests()

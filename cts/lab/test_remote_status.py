@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What an administrator sees and does when all remote nodes lose power at once."""
+
+import json
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import DUMMY, Lab, LabTest, run_tests
+
+CRM_MON = "/usr/libexec/muster/pcmk/crm_mon"
+
+
+class Pause(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, remote=5)
+
+    def states(self):
+        return {node["state"] for node in self.status()["nodes"] if node["kind"] == "remote"}
+
+    def test_the_pause_is_shown_and_released(self):
+        lab = self.lab
+        lab.wait_remotes()
+        self.good("configure", "load", "update", "-",
+                  text=f"primitive work {DUMMY}\nclone works work\n")
+        lab.wait(lambda: len(self.resource("works")["nodes"]) == 7, "the clone runs everywhere")
+        self.assertIn("RemoteOnline: [ remote1 remote2 remote3 remote4 remote5 ]",
+                      lab.run("node1", CRM_MON, "-1").stdout)
+
+        # Maintenance keeps the first node from being fenced before the last one is cut.
+        self.good("configure", "property", "maintenance-mode=true")
+        for name in lab.remotes:
+            lab.cut(name)
+        lab.wait(lambda: self.states() == {"unclean"}, "all remote nodes are unclean")
+        self.good("configure", "property", "maintenance-mode=false")
+        status = self.status()
+        self.assertTrue(status["cluster"]["remote_fencing_paused"])
+        self.assertIn("muster fence release", status["problems"][0]["clear"])
+        self.assertIn("muster_remote_fencing_paused 1", self.good("metrics"))
+        self.assertIn("5 unreachable remote nodes (remote[1-5])",
+                      self.good("fence", "release", "--dry-run"))
+        self.assertEqual(self.status()["fencing"], [])
+
+        released = json.loads(self.good("fence", "release", "--format", "json"))["released"]
+        self.assertEqual(released, lab.remotes)
+        lab.wait(lambda: self.states() == {"offline"}, "all remote nodes are fenced")
+        # Attempts to connect go on for ever, and are no reason to wait.
+        self.settle()
+        self.assertNotIn("FENCING PAUSED", self.tool("status").stdout)
+
+
+if __name__ == "__main__":
+    run_tests()

@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Node commands and validation for remote nodes, guest nodes and bundles, on a file."""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from on_file import DUMMY, OnFile, run_tests  # noqa: E402
+
+REMOTE = "ocf:pacemaker:remote"
+MONITOR = "op monitor interval=10s"
+
+
+class Remote(OnFile):
+    def load(self, text):
+        self.good("configure", "load", "update", "-", text=text)
+
+    def test_the_agent_is_built_in(self):
+        self.assertIn("reconnect_interval", self.good("ra", "info", REMOTE, OCF_ROOT="/nowhere"))
+        self.assertIn("remote", self.good("ra", "list", "ocf", "pacemaker", OCF_ROOT="/nowhere"))
+
+    def test_a_node_gets_its_entry_with_its_first_attribute(self):
+        self.load(f"primitive w1 {REMOTE} params server=192.0.2.1\n"
+                  f"primitive vm {DUMMY} meta remote-node=guest {MONITOR}\n")
+        self.good("node", "online", "w1")
+        self.assertNotIn('uname="w1"', self.content())
+        self.good("node", "standby", "--all")
+        for name in ("w1", "guest"):
+            self.assertIn(f'<node id="{name}" uname="{name}" type="remote">', self.content())
+            self.assertIn("value=on", self.good("node", "attribute", name, "show", "standby"))
+        self.refused("node", "attribute", "w1", "show", "server", holds="not found")
+        self.refused("resource", "param", "w1", "show", "standby")
+        self.refused("node", "standby", "vm", holds='"vm"')
+        self.refused("node", "delete", "w1", holds='resource "w1" defines it')
+        self.refused("node", "delete", "guest", holds="remote-node")
+
+    def test_what_would_not_be_obeyed_is_refused(self):
+        self.load(f"node alpha\nprimitive web {DUMMY} {MONITOR}\n")
+        for statement, message in {
+                f"primitive w1 {REMOTE} params port=70000": "expected a TCP port",
+                f"primitive w1 {REMOTE} params reconnect_interval=soon": "expected a duration",
+                f"primitive w1 {REMOTE} params servr=a": 'did you mean "server"',
+                f"primitive alpha {REMOTE}": "a cluster node has its name",
+                f"primitive vm {DUMMY} meta remote-node=alpha": "a cluster node has this name",
+                f"primitive vm {DUMMY} meta remote-node=web": "another guest node has this name",
+                f"primitive vm {DUMMY} meta remote-node=g remote-port=x": "expected a TCP port",
+                "group vms web meta remote-node=g": "set it on the primitive",
+                "bundle box rkt image=a": "use podman or docker",
+                "bundle box podman image=a primitive web": "ip-range-start or control-port",
+        }.items():
+            with self.subTest(statement):
+                self.refused("configure", *statement.split(), holds=message)
+
+    def test_mistakes_that_can_run_are_warnings(self):
+        self.load(f"primitive power stonith:fence_lab params pcmk_host_list=w1 {MONITOR}\n"
+                  f"primitive vm {DUMMY} meta remote-node=guest {MONITOR}\n"
+                  f"primitive web {DUMMY} meta remote-addr=a {MONITOR}\n"
+                  "location there web 10: guest\n" +
+                  "".join(f"primitive w{i} {REMOTE} params server=h{min(i, 3)}\n"
+                          for i in range(1, 5)))
+        said = self.run_tool("verify").stderr
+        self.assertIn("no fence device can fence the remote nodes w[2-4]", said)
+        self.assertIn('"w3" and "w4" both have the address h3 port 3121', said)
+        self.assertIn("remote-addr has no effect without remote-node", said)
+        self.assertNotIn("not configured", said)
+
+    def test_an_agent_need_not_be_on_this_machine(self):
+        self.load(f"primitive s ocf:workers:Only {MONITOR}\n")
+        self.assertIn('error: resource "s"', self.run_tool("verify").stderr)
+        self.load(f"primitive w1 {REMOTE}\n")
+        self.assertIn('warning: resource "s"', self.run_tool("verify").stderr)
+
+    def test_reports_on_many_nodes_are_summarized(self):
+        self.load("node alpha\nproperty fencing-enabled=false\n" +
+                  "".join(f"primitive w{i} {REMOTE}\n" for i in range(1, 31)))
+        for words in (["simulate", "node-up", "alpha"], ["why", "w1"]):
+            self.assertIn("more like this: w[", self.good(*words))
+            self.assertNotIn("more like this", self.good(*words, "-v"))
+
+    def test_check_counts_probes(self):
+        self.load("".join(f"primitive w{i} {REMOTE}\nprimitive s{i} {DUMMY} {MONITOR}\n"
+                          for i in range(1, 73)) +
+                  "location only s72 resource-discovery=exclusive 0: w1\n")
+        self.assertIn("takes 5112 agent calls after a cluster start: s[1-71]",
+                      self.run_tool("check").stdout)
+
+
+if __name__ == "__main__":
+    run_tests()

@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What users see of a cluster with many remote nodes: status, top, events and alerts, from a real
+ * state and the real scheduler. */
+
+#include <check.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "alert/alert_queue.h"
+#include "base/name_ranges.h"
+#include "explain/annotate.h"
+#include "replica/feature.h"
+#include "show/notes.h"
+#include "show/show.h"
+#include "tools/common/field.h"
+#include "tools/common/metrics_live.h"
+#include "tools/common/muster_status.h"
+#include "tools/common/status_fold.h"
+#include "tools/muster/top_view.h"
+
+enum { WORKERS = 200, SERVICES = 20, MEMBERS = 3, NOW_S = 1700000000 };
+
+static struct mu_arena arenas[4];
+static struct mu_arena *const arena = &arenas[0];
+static struct mu_state state;
+static struct mu_state_member members[MEMBERS];
+static struct mu_alert_queue book;
+static const struct mu_zone zone;
+
+static const char *
+worker(unsigned number)
+{
+    return mu_text_make(arena, "w%u", number);
+}
+
+static struct mu_state_node *
+node_named(const char *name)
+{
+    return mu_state_get_node(&state, mu_state_find_node_by_name(&state, name)->id);
+}
+
+static void
+record(const char *node, const char *resource, const char *op_name, int32_t rc)
+{
+    const struct mu_config_resource *one =
+        &state.config->resources[mu_state_find_primitive(state.config, resource)];
+    const struct mu_state_history key = {
+        .node_id = node_named(node)->id,
+        .op = {.resource = resource, .name = op_name},
+        .slot = MU_SLOT_LAST,
+        .agent_class = one->agent_class,
+        .agent = {.class_name = one->class_name,
+                  .provider = one->provider ? one->provider : "",
+                  .type = one->type}};
+    struct mu_state_history *row = mu_state_put_history(&state, &key);
+
+    row->rc = row->expected_rc = rc;
+    row->status = MU_OP_STATUS_DONE;
+    row->exit_reason = row->params_digest = row->migrate_source = row->migrate_target = "";
+    row->parts = mu_state_no_parts();
+    row->call_id = state.next_call_id++;
+}
+
+static void
+configure(void)
+{
+    struct mu_errbuf err = {.text = ""};
+    struct mu_text_buffer xml;
+
+    mu_text_buffer_init(&xml, arena);
+    mu_text_buffer_add(
+        &xml, "<configuration><crm_config><cluster_property_set id='o'><nvpair id='o1' "
+              "name='enable-startup-probes' value='false'/></cluster_property_set></crm_config>"
+              "<nodes/><rsc_defaults><meta_attributes id='d'><nvpair id='d1' "
+              "name='resource-stickiness' value='100'/></meta_attributes></rsc_defaults>"
+              "<resources><primitive id='power' class='stonith' type='fence_lab'/>"
+              "<clone id='agents'><primitive id='agent' class='lsb' type='x'/></clone>");
+    for (unsigned i = 1; i <= WORKERS; i++) {
+        mu_text_buffer_add(&xml, "<primitive id='w%u' class='ocf' provider='pacemaker' "
+                                 "type='remote'/>", i);
+    }
+    for (unsigned i = 1; i <= SERVICES; i++) {
+        mu_text_buffer_add(&xml, "<primitive id='svc%u' class='lsb' type='x'/>", i);
+    }
+    mu_text_buffer_add(&xml, "</resources><constraints/><alerts><alert id='mail' "
+                             "path='/usr/share/muster/alerts/mail'/><alert id='raw' path='/raw'>"
+                             "<select><select_resources/><select_attributes/></select></alert>"
+                             "</alerts></configuration>");
+    ck_assert_msg(mu_state_set_config(&state,
+                                      (struct mu_span){(const unsigned char *)xml.data, xml.length},
+                                      &err) == 0,
+                  "%s", err.text);
+}
+
+static void
+setup(void)
+{
+    for (size_t i = 0; i < sizeof(arenas) / sizeof(arenas[0]); i++) {
+        mu_arena_init(&arenas[i], (size_t)1 << 30);
+    }
+    mu_state_init(&state, &arenas[1], &arenas[2]);
+    mu_alert_queue_init(&book, &arenas[3]);
+    configure();
+    for (unsigned i = 1; i <= MEMBERS; i++) {
+        const char *name = mu_text_make(arena, "n%u", i);
+
+        mu_state_add_node(&state, i, name)->state = MU_NODE_STATE_ACTIVE;
+        members[i - 1] = (struct mu_state_member){.node_id = i, .feature_level = MU_FEATURE_REMOTE};
+        record(name, "agent", "start", 0);
+    }
+    state.members = members;
+    state.members_count = MEMBERS;
+    state.is_quorate = state.had_quorum = true;
+    record("n1", "power", "start", 0);
+    for (unsigned i = 1; i <= WORKERS; i++) {
+        struct mu_state_node *node = mu_state_add_remote(&state, worker(i), MU_REMOTE_KIND_REMOTE);
+
+        node->state = MU_NODE_STATE_ACTIVE;
+        node->executor_id = 1 + i % MEMBERS;
+        node->has_run = true;
+        record(mu_show_node(&state, node->executor_id), worker(i), "start", 0);
+        record(worker(i), "agent", "start", 0);
+        if (i <= SERVICES) {
+            record(worker(i), mu_text_make(arena, "svc%u", i), "start", 0);
+        }
+    }
+}
+
+static void
+teardown(void)
+{
+    for (size_t i = 0; i < sizeof(arenas) / sizeof(arenas[0]); i++) {
+        mu_arena_done(&arenas[i]);
+    }
+}
+
+static void
+lose(unsigned first, unsigned last, enum mu_node_state to)
+{
+    for (unsigned i = first; i <= last; i++) {
+        struct mu_state_node *node = node_named(worker(i));
+
+        if (node->executor_id != 0) {
+            record(mu_show_node(&state, node->executor_id), worker(i), "monitor", 7);
+        }
+        node->state = to;
+        node->executor_id = 0;
+        node->remote.cause = MU_LINK_CAUSE_SILENT;
+        node->remote.attempts = 1;
+        node->remote.failure = mu_text_make(arena, "no answer from 10.0.0.%u port 3121", i);
+    }
+}
+
+static struct mu_sight
+look(void)
+{
+    struct mu_sight sight = {.state = &state,
+                             .phase = MU_CORE_ACTIVE,
+                             .node_id = 1,
+                             .coordinator = 1,
+                             .is_quorate = true,
+                             .is_idle = true,
+                             .wall_ms = (int64_t)NOW_S * 1000};
+
+    sight.snapshot = mu_state_make_snapshot(&state, 1, sight.wall_ms, arena);
+    sight.plan = mu_annotate_plan(arena, sight.snapshot, 0);
+    return sight;
+}
+
+static json_t *
+status_get(void)
+{
+    const struct mu_sight sight = look();
+
+    return mu_show_status(&sight, arena);
+}
+
+static const char *
+render(const json_t *status, bool is_full)
+{
+    const struct mu_muster_status_view view = {.width = 100, .is_full = is_full};
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    mu_muster_status_render(status, &view, &text);
+    return text.data;
+}
+
+static unsigned
+count_lines(const char *text)
+{
+    unsigned count = 0;
+
+    for (; *text; text++) {
+        count += *text == '\n';
+    }
+    return count;
+}
+
+#define assert_has(text, part)                                                                     \
+    ck_assert_msg(strstr(text, part), "no \"%s\" in:\n%.3000s", part, text)
+
+START_TEST(names_become_ranges)
+{
+    static const char *const names[] = {"w10", "db",   "w9",       "w2",       "w2",  "w1",
+                                        "x09", "x10",  "a1.lab2",  "a2.lab2",  "x8",  "7",
+                                        "w",   "p:0",  "p:1"};
+    size_t count = sizeof(names) / sizeof(names[0]);
+
+    ck_assert_str_eq(mu_name_ranges_format(arena, names, count, 100),
+                     "7, a[1-2].lab2, db, p:[0-1], w, w[1-2,9-10], x[8,09-10]");
+    ck_assert_str_eq(mu_name_ranges_format(arena, names, 6, 8), "db, w[1-2] and 2 more");
+    ck_assert_str_eq(mu_name_ranges_format(arena, names, 0, 8), "");
+}
+END_TEST
+
+START_TEST(healthy_workers_are_summarized)
+{
+    json_t *status = status_get();
+    const json_t *node = mu_field_find(json_object_get(status, "nodes"), "name", "w1");
+    const char *text = render(status, false);
+
+    ck_assert_str_eq(mu_field_text(node, "kind"), "remote");
+    ck_assert_str_eq(mu_field_text(node, "connection_host"), "n2");
+    assert_has(text, "healthy");
+    assert_has(text, "3 of 3 nodes and 200 of 200 remote nodes up");
+    assert_has(text, "200 remote nodes, connected to n1 (66), n2 (67), n3 (67)");
+    assert_has(text, "clone 203/203");
+    assert_has(text, "svc[1-20]");
+    ck_assert_uint_le(count_lines(text), 16);
+    assert_has(render(status, true), "agent:202");
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(an_empty_worker_that_is_down_is_named_and_no_outage)
+{
+    json_t *status;
+    const char *text;
+
+    lose(150, 150, MU_NODE_STATE_DOWN);
+    (void)mu_state_forget(&state, &(struct mu_state_filter){.node_id = node_named("w150")->id});
+    status = status_get();
+    text = render(status, false);
+    ck_assert_str_eq(mu_field_text(status, "health"), "degraded");
+    ck_assert_msg(json_array_size(json_object_get(status, "problems")) == 1, "%s", text);
+    assert_has(text, "no answer from 10.0.0.150 port 3121");
+    assert_has(text, "check the node's power, network and firewall");
+    assert_has(text, "w[1-149,151-200]");
+    ck_assert_ptr_null(strstr(text, "cleanup"));
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(the_fencing_pause_comes_first)
+{
+    struct mu_top_view view = {.width = 100, .height = 24};
+    struct mu_top_view_input input = {0};
+    struct mu_top_view_lines lines;
+    enum mu_top_view_screen screen;
+    struct mu_text_buffer metrics;
+    const json_t *first;
+    json_t *status;
+    json_t *folded;
+    const char *text;
+
+    lose(11, 110, MU_NODE_STATE_UNCLEAN);
+    status = status_get();
+    text = render(status, false);
+    first = json_array_get(json_object_get(status, "problems"), 0);
+    assert_has(mu_field_text(first, "text"), "paused: 100 of 200 are unreachable");
+    assert_has(mu_field_text(first, "clear"), "muster fence release");
+    ck_assert_str_eq(mu_field_text(status, "health"), "outage");
+    assert_has(text, "OUTAGE   FENCING PAUSED");
+    assert_has(text, "w[11-110]   100 similar problems");
+    assert_has(text, "clone 103/203");
+    ck_assert_msg(count_lines(text) <= 45, "%.3500s", text);
+
+    mu_text_buffer_init(&metrics, arena);
+    mu_metrics_live_add_status(status, &metrics);
+    assert_has(metrics.data, "muster_remote_fencing_paused 1\n");
+    assert_has(metrics.data, "muster_remote_nodes{state=\"unclean\"} 100\n");
+
+    input.status = status;
+    input.folded = folded = mu_status_fold(status, arena);
+    view.selected = MEMBERS + 1;
+    mu_top_view_build(arena, &input, &view, &lines);
+    assert_has(lines.lines.items[0].text, "FENCING PAUSED");
+    ck_assert_str_eq(mu_top_view_selected(&input, &view, &screen), "w[11-110]");
+    ck_assert_int_eq(screen, MU_TOP_VIEW_MAIN);
+    json_decref(folded);
+    json_decref(status);
+}
+END_TEST
+
+/* Returns how many runs of the alert 'id' the state adds, 'seconds' after the start. */
+static unsigned
+alert(const char *id, uint32_t node_id, int64_t seconds)
+{
+    const struct mu_alert_moment moment = {
+        .node_id = node_id, .wall_ms = NOW_S, .zone = &zone, .now = {seconds * 1000}};
+    const struct mu_sight sight = look();
+    const struct mu_alert_stand stand = mu_show_stand(&sight, arena);
+    uint32_t before = book.runs_count;
+    unsigned count = 0;
+    bool is_changed;
+
+    ck_assert_uint_eq(mu_alert_queue_look(&book, &state, &moment, arena, &is_changed), 0);
+    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, &stand, &moment, arena), 0);
+    for (uint32_t i = before; i < book.runs_count; i++) {
+        count += strcmp(book.runs[i].alert, id) == 0;
+    }
+    return count;
+}
+
+static const char *
+newest_fact(const char *name)
+{
+    const struct mu_alert_run *run = &book.runs[book.runs_count - 1];
+
+    return mu_pair_find(run->env, run->env_count, name);
+}
+
+START_TEST(a_mass_outage_is_one_incident_and_its_pause_another)
+{
+    ck_assert_uint_eq(alert("mail", 1, 1), 0);
+    lose(101, 110, MU_NODE_STATE_UNCLEAN);
+    ck_assert_uint_eq(alert("mail", 1, 2), 1);
+    assert_has(newest_fact("CRM_alert_summary"), "10 remote nodes are lost: w[101-110]");
+    lose(111, 130, MU_NODE_STATE_UNCLEAN);
+    ck_assert_uint_eq(alert("mail", 1, 30), 0);
+    lose(131, 200, MU_NODE_STATE_UNCLEAN);
+    ck_assert_uint_eq(alert("mail", 1, 80), 1);
+    ck_assert_str_eq(newest_fact("CRM_alert_severity"), "critical");
+    assert_has(newest_fact("CRM_alert_summary"), "muster fence release");
+    ck_assert_uint_eq(alert("mail", 1, 200), 0);
+}
+END_TEST
+
+START_TEST(only_the_executor_reports_operations_and_attributes)
+{
+    (void)alert("raw", 2, 1);
+    record("w1", "svc1", "stop", 0);
+    record("w2", "svc2", "stop", 0);
+    record("w4", "svc1", "monitor", 7);
+    ck_assert_uint_eq(alert("raw", 2, 2), 1);
+    ck_assert_str_eq(newest_fact("CRM_alert_node"), "w1");
+    ck_assert(mu_state_set_attribute(&state, node_named("w4"), "rack", "7"));
+    ck_assert(mu_state_set_attribute(&state, node_named("w5"), "rack", "8"));
+    ck_assert_uint_eq(alert("raw", 2, 3), 1);
+    ck_assert_str_eq(newest_fact("CRM_alert_attribute_value"), "7");
+    node_named("w5")->executor_id = 2;
+    ck_assert_uint_eq(alert("raw", 2, 4), 0);
+}
+END_TEST
+
+START_TEST(each_of_many_fencings_is_one_event)
+{
+    struct mu_notes *notes = mu_notes_new();
+    struct mu_sight sight = {.state = &state, .wall_ms = NOW_S};
+    json_t *events;
+
+    json_decref(mu_notes_update(notes, &sight));
+    for (unsigned i = 1; i <= 2 * MU_STATE_FENCES_MAX; i++) {
+        struct mu_state_fence *fence = mu_state_add_fence(&state, i);
+
+        fence->target_id = node_named(worker(i))->id;
+        fence->action = "off";
+        fence->device = fence->reason = fence->cause = "";
+    }
+    events = mu_notes_update(notes, &sight);
+    ck_assert_uint_eq(json_array_size(events), 2UL * MU_STATE_FENCES_MAX);
+    json_decref(events);
+    events = mu_notes_update(notes, &sight);
+    ck_assert_uint_eq(json_array_size(events), 0);
+    json_decref(events);
+    mu_notes_free(notes);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("show_remote");
+    TCase *tcase = tcase_create("show_remote");
+    SRunner *runner = srunner_create(suite);
+    int failed;
+
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_set_timeout(tcase, 120);
+    tcase_add_test(tcase, names_become_ranges);
+    tcase_add_test(tcase, healthy_workers_are_summarized);
+    tcase_add_test(tcase, an_empty_worker_that_is_down_is_named_and_no_outage);
+    tcase_add_test(tcase, the_fencing_pause_comes_first);
+    tcase_add_test(tcase, a_mass_outage_is_one_incident_and_its_pause_another);
+    tcase_add_test(tcase, only_the_executor_reports_operations_and_attributes);
+    tcase_add_test(tcase, each_of_many_fencings_is_one_event);
+    suite_add_tcase(suite, tcase);
+    srunner_run_all(runner, CK_ENV);
+    failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_LINK_ASKS_H
+#define MU_DAEMON_LINK_ASKS_H
+
+/* Asks: presents the clients on remote nodes to the API, and sends them its answers.
+ *
+ * The nodes take turns, and each gets at most a tenth of the daemon's time. A node is not served
+ * while an answer to it waits. lib/api/authorize_remote.h decides what a client may do, and
+ * lib/api/remote_pace.h when a change must wait.
+ *
+ * Invariant: the handler is only called from the loop, as by daemon/api/ipc.h. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "daemon/api/ipc.h"
+#include "node/core.h"
+#include "node/link_io.h"
+#include "sys/tls_stream.h"
+
+struct mu_asks;
+struct mu_asks_node; /* The clients of one link. */
+
+/* 'handler' is copied; 'core' must outlive the result. */
+struct mu_asks *mu_asks_new(struct mu_loop *loop, const struct mu_ipc_handler *handler,
+                            const struct mu_core *core);
+
+/* All nodes must be closed. Calls no handler. Null is accepted. */
+void mu_asks_free(struct mu_asks *asks);
+
+/* 'stream' is borrowed until mu_asks_close(). */
+struct mu_asks_node *mu_asks_open(struct mu_asks *asks, const char *name,
+                                  struct mu_tls_stream *stream);
+
+/* Gives up 'node', and lets its clients go. Null is accepted. */
+void mu_asks_close(struct mu_asks_node *node);
+
+/* Takes an ASK frame. Returns null, or how the node has broken the protocol. */
+const char *mu_asks_take(struct mu_asks_node *node, const struct mu_effect_link_ask *frame);
+
+/* Goes on sending, after the stream has drained. Null is accepted. */
+void mu_asks_resume(struct mu_asks_node *node);
+
+/* As mu_ipc_send(). Returns false if 'client' is the number of a local client. */
+bool mu_asks_send(struct mu_asks *asks, uint64_t client, enum mu_frame_kind kind, const char *data,
+                  size_t size);
+
+#endif /* MU_DAEMON_LINK_ASKS_H */

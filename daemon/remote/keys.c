@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/remote/keys.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "sys/remote_key.h"
+
+/* Reads the key of a node, or derives that of 'node' from an authkey that all nodes share. */
+static int
+shared_read(const char *node, const char *salt, struct mu_remote_key *ret_key,
+            struct mu_errbuf *err)
+{
+    const char *named = getenv("PCMK_authkey_location");
+    const char *path = named && *named ? named : MU_REMOTE_KEY_PACEMAKER_PATH;
+    struct mu_remote_secret secret;
+    int error = mu_remote_key_read(path, ret_key, err);
+
+    if (error == -EBADMSG) {
+        error = mu_remote_key_read_secret(path, &secret, err);
+        if (!error) {
+            mu_remote_key_derive(&secret, node, salt, ret_key);
+        }
+        explicit_bzero(&secret, sizeof(secret));
+    }
+    return error;
+}
+
+enum mu_tls_fault
+mu_remoted_keys_find(const char *path, const char *identity, struct mu_tls_key *ret_key,
+                     struct mu_errbuf *err)
+{
+    size_t length = strcspn(identity, " ");
+    char node[MU_NAME_SIZE_MAX];
+    struct mu_remote_key key;
+    int error = mu_remote_key_read(path ? path : MU_REMOTE_KEY_PATH, &key, err);
+
+    (void)mu_text_format(node, sizeof(node), "%.*s", (int)length, identity);
+    if (error == -ENOENT && !path) {
+        error = shared_read(node, identity + length + (identity[length] != '\0'), &key, err);
+    }
+    if (error == -ENOENT) {
+        mu_errbuf_set(err, "key file \"%s\" not found; join this node to a cluster, see "
+                           "muster-remote(7)", path ? path : MU_REMOTE_KEY_PATH);
+    }
+    if (error) {
+        return MU_TLS_FAULT_NO_KEY;
+    }
+    *ret_key = key.key;
+    explicit_bzero(&key.key, sizeof(key.key));
+    if (mu_text_casecmp(key.node, node) != 0) {
+        mu_errbuf_set(err,
+                      "the peer expects node \"%.64s\", but this is node \"%s\"; correct the "
+                      "address of its connection",
+                      node, key.node);
+        return MU_TLS_FAULT_OTHER_NAME;
+    }
+    return MU_TLS_FAULT_NONE;
+}

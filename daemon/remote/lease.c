@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/remote/lease.h"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+
+#include "base/text.h"
+#include "daemon/guard/logger.h"
+#include "sys/clock.h"
+
+enum { FINISH_MS = 3000, RESET_PAUSE_MS = 5000 };
+
+static void
+timer_arm(struct mu_remoted_lease *lease)
+{
+    struct mu_instant due = mu_instant_min(lease->watchdog.stuck_due, lease->reset_due);
+
+    mu_loop_timer_arm(&lease->timer, lease->fault[0] ? mu_clock_now() : due);
+}
+
+static void
+on_due(void *user)
+{
+    struct mu_remoted_lease *lease = user;
+    struct mu_remote_event event = {.type = MU_REMOTE_EVENT_WATCHDOG};
+    struct mu_guard_watchdog answer;
+    char fault[sizeof(lease->fault)];
+
+    (void)mu_guardd_log_continue();
+    if (mu_instant_is_due(lease->reset_due, mu_clock_now())) {
+        lease->reset_due = MU_INSTANT_NEVER;
+        mu_guardd_watchdog_reset(&lease->watchdog, MU_GUARD_REBOOT);
+    }
+    if (lease->fault[0]) {
+        memcpy(fault, lease->fault, sizeof(fault));
+        lease->fault[0] = '\0';
+        event.watchdog = (struct mu_remote_watchdog){.fault = fault};
+        lease->config.step(lease->config.user, &event);
+    }
+    if (mu_guardd_watchdog_continue(&lease->watchdog, mu_clock_now(), &answer)) {
+        event.watchdog =
+            (struct mu_remote_watchdog){.timeout_ms = answer.timeout_ms, .fault = answer.fault};
+        lease->config.step(lease->config.user, &event);
+    }
+    timer_arm(lease);
+}
+
+static void
+on_worker(void *user, int fd, int events)
+{
+    eventfd_t count;
+
+    (void)events;
+    (void)eventfd_read(fd, &count);
+    on_due(user);
+}
+
+int
+mu_remoted_lease_open(struct mu_remoted_lease *lease, const struct mu_remoted_lease_config *config,
+                      struct mu_errbuf *err)
+{
+    char directory[MU_GUARD_PATH_SIZE + 16];
+    int error;
+
+    lease->config = *config;
+    lease->reset_due = MU_INSTANT_NEVER;
+    mu_loop_timer_init(&lease->timer, config->loop, on_due, lease);
+    (void)mu_text_format(directory, sizeof(directory), "%s/remoted", config->run_directory);
+    error = mu_guardd_memory_open(directory, config->boot_id, &lease->memory, err);
+    if (error) {
+        return error;
+    }
+    error = mu_loop_fd_add_with(config->loop, &(struct mu_loop_watch){.fd = mu_guardd_worker_fd(),
+                                                                      .events = POLLIN,
+                                                                      .priority = MU_LOOP_HIGH,
+                                                                      .function = on_worker,
+                                                                      .user = lease});
+    if (error) {
+        mu_errbuf_set(err, "cannot wait for the watchdog's thread: %s", strerror(-error));
+    }
+    return error;
+}
+
+/* The terms take the place of the guard's lease id. */
+bool
+mu_remoted_lease_recall(const struct mu_remoted_lease *lease, struct mu_remote_memory *ret_memory)
+{
+    struct mu_guard_memory kept;
+    bool is_known = mu_guardd_memory_get(lease->memory, &kept);
+
+    *ret_memory = (struct mu_remote_memory){
+        .terms = {.lease_ms = (int64_t)(kept.lease_id >> 32),
+                  .watchdog_ms = (int64_t)(kept.lease_id & UINT32_MAX)},
+        .lease_end_ms = kept.deadline_ms,
+        .is_holding = kept.is_holding};
+    return is_known;
+}
+
+static void
+remember(const struct mu_remoted_lease *lease, const struct mu_remote_memory *memory)
+{
+    const struct mu_guard_memory kept = {
+        .lease_id = (uint64_t)memory->terms.lease_ms << 32 | (uint32_t)memory->terms.watchdog_ms,
+        .deadline_ms = memory->lease_end_ms,
+        .is_holding = memory->is_holding};
+
+    mu_guardd_memory_set(lease->memory, &kept);
+}
+
+static void
+reset(struct mu_remoted_lease *lease)
+{
+    struct mu_remote_memory memory;
+
+    (void)mu_remoted_lease_recall(lease, &memory);
+    mu_guardd_watchdog_reset(&lease->watchdog, MU_GUARD_REBOOT);
+    lease->reset_due = mu_instant_after(mu_clock_now(), memory.terms.watchdog_ms + RESET_PAUSE_MS);
+}
+
+void
+mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_effect *effect)
+{
+    struct mu_guardd_watchdog *watchdog = &lease->watchdog;
+    const char *fault = NULL;
+
+    if (effect->type == MU_REMOTE_EFFECT_REMEMBER) {
+        remember(lease, &effect->memory);
+        return;
+    }
+    if (!lease->has_watchdog) {
+        mu_guardd_watchdog_init(watchdog,
+                                &(struct mu_guardd_choice){.config = lease->config.settings_path},
+                                &lease->memory->trail);
+        lease->has_watchdog = true;
+    }
+    if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_OPEN) {
+        const struct mu_guardd_open request = {.timeout_ms = effect->watchdog.timeout_ms,
+                                               .is_running = effect->watchdog.is_running};
+
+        mu_guardd_watchdog_open(watchdog, &request);
+    } else if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_FEED) {
+        fault = mu_guardd_watchdog_feed(watchdog);
+    } else if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_STOP) {
+        fault = mu_guardd_watchdog_stop(watchdog);
+    } else if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_CLOSE) {
+        mu_guardd_watchdog_close(watchdog);
+    } else {
+        reset(lease);
+    }
+    if (fault) {
+        (void)mu_text_format(lease->fault, sizeof(lease->fault), "%s", fault);
+    }
+    timer_arm(lease);
+}
+
+bool
+mu_remoted_lease_is_watched(const struct mu_remoted_lease *lease)
+{
+    return atomic_load(&lease->memory->trail.is_running) != 0;
+}
+
+void
+mu_remoted_lease_finish(struct mu_remoted_lease *lease)
+{
+    struct mu_guard_watchdog answer;
+
+    if (lease->watchdog.must_close &&
+        mu_guardd_worker_wait(&lease->watchdog.worker, mu_clock_unslewed().ms + FINISH_MS)) {
+        (void)mu_guardd_watchdog_continue(&lease->watchdog, mu_clock_now(), &answer);
+    }
+}

@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/agents.h"
+
+#include <string.h>
+
+#include "model/exposure.h"
+#include "model/names.h"
+#include "node/core_private.h"
+#include "replica/removed.h"
+
+struct mu_agents *
+mu_agents_find(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_core_link *link;
+
+    if (node_id == core->node_id) {
+        return &core->execution.local;
+    }
+    link = mu_links_find(core, node_id);
+    return link && link->phase == MU_LINK_PHASE_UP ? &link->agents : NULL;
+}
+
+void
+mu_agents_clear(struct mu_agents *agents)
+{
+    agents->serial = 0;
+    agents->execs.count = 0;
+    agents->recurring.count = 0;
+    agents->deferred.count = 0;
+    agents->unheard.count = 0;
+    agents->arrivals.count = 0;
+}
+
+void
+mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->items[i] == op_id) {
+            return;
+        }
+    }
+    *mu_vec_add(&core->execution.arena, list) = op_id;
+}
+
+const struct mu_pending_op *
+mu_agents_find_pending(const struct mu_core *core, const struct mu_agents *agents,
+                       const char *resource)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, agents->node_id);
+    const struct mu_pending_op *pending = NULL;
+
+    while (node && (pending = mu_state_next_pending_op(&core->state, node, pending))) {
+        if (strcmp(pending->op.resource, resource) == 0) {
+            break;
+        }
+    }
+    return pending;
+}
+
+struct mu_core_exec *
+mu_agents_find_exec(struct mu_agents *agents, uint64_t exec_id)
+{
+    for (size_t i = 0; i < agents->execs.count; i++) {
+        if (agents->execs.items[i].exec_id == exec_id) {
+            return &agents->execs.items[i];
+        }
+    }
+    return NULL;
+}
+
+struct mu_core_exec *
+mu_agents_add_exec(struct mu_core *core, struct mu_agents *agents, enum mu_core_exec_kind kind,
+                   struct mu_op op)
+{
+    struct mu_core_exec *exec = mu_agents_find_exec(agents, 0);
+
+    if (!exec) {
+        exec = mu_vec_add(&core->execution.arena, &agents->execs);
+    }
+    *exec = (struct mu_core_exec){
+        .exec_id = core->execution.next_exec_id++, .kind = kind, .began = core->now};
+    mu_op_store(&exec->op, op);
+    return exec;
+}
+
+static struct mu_params_context
+context_make(struct mu_core *core, uint32_t node_id, uint32_t primitive)
+{
+    return (struct mu_params_context){
+        .config = core->state.config,
+        .resource = primitive,
+        .node = mu_state_node_status(&core->state, node_id, &core->scratch),
+        .is_coordinator = mu_view_coordinator(core) == node_id,
+        .now_ms = core->wall_ms};
+}
+
+struct mu_params
+mu_agents_resolve(struct mu_core *core, uint32_t node_id, uint32_t primitive, struct mu_op op)
+{
+    const struct mu_params_context context = context_make(core, node_id, primitive);
+    struct mu_params params;
+
+    mu_params_resolve(&core->scratch, &context, op.name, op.interval_ms, &params);
+    return params;
+}
+
+/* A node can claim that any resource is active on it, and so cause these operations. If the
+ * resource was once allowed there, the remote daemon fills in the values that it was given then. */
+static void
+secrets_mask(struct mu_core *core, const struct mu_params_context *context,
+             struct mu_core_exec *exec, struct mu_exec_request *request)
+{
+    static const char *const NAMES[] = {"monitor", "stop", "demote", "notify", "migrate_to"};
+    const struct mu_pair *masked = request->params;
+
+    for (size_t i = 0; i < sizeof(NAMES) / sizeof(NAMES[0]); i++) {
+        if (strcmp(exec->op.name, NAMES[i]) == 0) {
+            masked = mu_exposure_mask(&core->scratch, request->params, request->params_count);
+        }
+    }
+    if (masked != request->params && !mu_exposure_may_run(context)) {
+        request->params = masked;
+        exec->is_masked = true;
+    }
+}
+
+static bool
+is_excluded(struct mu_core *core, const struct mu_agents *agents, const char *resource)
+{
+    uint32_t primitive = mu_state_find_primitive(core->state.config, resource);
+    struct mu_params_context context;
+
+    if (primitive == MU_CONFIG_NONE) {
+        return false;
+    }
+    context = context_make(core, agents->node_id, primitive);
+    return !mu_exposure_may_run(&context);
+}
+
+void
+mu_agents_confine(struct mu_core *core, const struct mu_agents *agents,
+                  const struct mu_core_exec *exec, struct mu_link_done *done)
+{
+    struct mu_exec_result *result = &done->result;
+    bool is_withheld = false;
+
+    if (result->rc == MU_RC_NOT_CONFIGURED && is_excluded(core, agents, exec->op.resource)) {
+        result->rc = MU_RC_INVALID_PARAM;
+    }
+    for (uint32_t i = 0; exec->is_masked && i < done->params_count; i++) {
+        is_withheld |= strstr(done->params[i].value, MU_NAMES_HIDDEN) != NULL;
+    }
+    if (is_withheld && strcmp(exec->op.name, "stop") == 0 &&
+        (result->end != MU_OP_END_EXITED || result->rc != MU_RC_OK)) {
+        result->exit_reason = "the agent got no secrets, because the resource may not run on this "
+                              "node; stop it there by hand or allow it there, then clean it up";
+    }
+}
+
+static void
+configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
+                uint32_t primitive, struct mu_exec_request *request)
+{
+    const struct mu_config *config = core->state.config;
+    const struct mu_config_resource *resource = &config->resources[primitive];
+    const struct mu_params params =
+        mu_agents_resolve(core, agents->node_id, primitive, request->op);
+
+    mu_params_digest(&params, exec->params_digest);
+    exec->again_ms = mu_recurring_again_ms(&params, exec->op.interval_ms, exec->op.interval_ms);
+    exec->timeout_ms = params.timeout_ms;
+    request->agent_class = resource->agent_class;
+    request->provider = resource->provider;
+    request->type = resource->type;
+    request->params = params.params;
+    request->params_count = params.params_count;
+    request->meta = params.meta;
+    request->meta_count = params.meta_count;
+    request->timeout_ms = params.timeout_ms;
+    /* The deadline of the operation includes this delay. A delayed recurring operation is left out
+     * of the plan instead: see sched/start_delay.h. */
+    if (exec->kind == MU_CORE_EXEC_FLIGHT && exec->op.interval_ms == 0 &&
+        mu_state_level(&core->state) >= MU_FEATURE_START_DELAY) {
+        request->delay_ms = params.start_delay_ms;
+    }
+    if (resource->guest_node != MU_CONFIG_NONE &&
+        config->nodes[resource->guest_node].remote_kind == MU_REMOTE_KIND_BUNDLE) {
+        request->replica_node = config->nodes[resource->guest_node].name;
+    }
+}
+
+/* No daemon remembers the removed resource. Without its parameters most agents fail to stop, and
+ * the node would be fenced. */
+static void
+params_recover(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
+               struct mu_exec_request *request)
+{
+    const struct mu_config *config =
+        mu_removed_read_config(&core->scratch, &core->state, request->op.resource);
+    struct mu_state *former = mu_arena_new(&core->scratch, struct mu_state, 1);
+    struct mu_params_context context;
+    struct mu_params params;
+
+    if (!config) {
+        return;
+    }
+    *former = core->state;
+    former->config = config;
+    context = (struct mu_params_context){
+        .config = config,
+        .resource = mu_state_find_primitive(config, request->op.resource),
+        .node = mu_state_node_status(former, agents->node_id, &core->scratch),
+        .now_ms = core->wall_ms};
+    mu_params_resolve(&core->scratch, &context, request->op.name, 0, &params);
+    request->params = params.params;
+    request->params_count = params.params_count;
+    if (agents->link) {
+        secrets_mask(core, &context, exec, request);
+    }
+}
+
+struct mu_link_do
+mu_agents_prepare(struct mu_core *core, struct mu_agents *agents, struct mu_core_exec *exec,
+                  uint32_t primitive)
+{
+    struct mu_link_do run = {
+        .is_removed = primitive == MU_CONFIG_NONE || !core->state.config,
+        .request = {.exec_id = exec->exec_id,
+                    .op = {.resource = mu_arena_strdup(&core->scratch, exec->op.resource),
+                           .name = mu_arena_strdup(&core->scratch, exec->op.name),
+                           .interval_ms = exec->op.interval_ms}}};
+    struct mu_exec_request *request = &run.request;
+    const struct mu_op key = mu_param_cache_key(request->op.resource);
+
+    if (strcmp(exec->op.name, "stop") == 0) {
+        mu_jobs_stop_bound(core, agents->node_id, exec->op.resource);
+    }
+    if (run.is_removed) {
+        if (agents->link ||
+            !mu_param_cache_get(core, key, &request->params, &request->params_count)) {
+            params_recover(core, agents, exec, request);
+        }
+        return run;
+    }
+    configured_fill(core, agents, exec, primitive, request);
+    if (agents->link) {
+        const struct mu_params_context context = context_make(core, agents->node_id, primitive);
+
+        secrets_mask(core, &context, exec, request);
+    } else {
+        mu_param_cache_put(core, key, request->params, request->params_count);
+    }
+    return run;
+}
+
+void
+mu_agents_add_meta(struct mu_core *core, struct mu_link_do *run, const struct mu_pair *pairs,
+                   uint32_t count)
+{
+    struct mu_exec_request *request = &run->request;
+    struct mu_pair *meta =
+        mu_arena_new(&core->scratch, struct mu_pair, request->meta_count + count + 1);
+
+    for (uint32_t i = 0; i < request->meta_count; i++) {
+        meta[i] = request->meta[i];
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        meta[request->meta_count + i] = pairs[i];
+    }
+    request->meta = meta;
+    request->meta_count += count;
+    run->planned_count = count;
+}
+
+void
+mu_agents_start(struct mu_core *core, struct mu_agents *agents, const struct mu_link_do *run)
+{
+    struct mu_effect_link *effect;
+
+    if (!agents->link) {
+        mu_core_add(core, MU_EFFECT_EXEC)->exec = run->request;
+        return;
+    }
+    effect = mu_links_send(
+        core, agents->link,
+        &(struct mu_link_frame){.type = MU_LINK_DO, .number = run->request.exec_id, .run = *run});
+    if (strcmp(run->request.op.name, "start") == 0) {
+        effect->key_node = run->request.replica_node;
+    }
+}
+
+void
+mu_agents_kill(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id)
+{
+    if (agents->link) {
+        (void)mu_links_send(core, agents->link,
+                            &(struct mu_link_frame){.type = MU_LINK_KILL, .number = exec_id});
+    } else {
+        mu_core_add(core, MU_EFFECT_KILL)->kill_exec_id = exec_id;
+    }
+}
+
+struct mu_op_result
+mu_agents_make_result(const struct mu_core *core, const struct mu_exec_result *event)
+{
+    return (struct mu_op_result){.end = event->end,
+                                 .rc = event->rc,
+                                 .exec_ms = event->exec_ms,
+                                 .wall_ms = core->wall_ms,
+                                 .reason = event->exit_reason ? event->exit_reason : ""};
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_AGENTS_H
+#define MU_NODE_AGENTS_H
+
+/* Agents: the operations that this member runs on one node, which is its own node or a remote node
+ * that it is the executor of.
+ *
+ * The same code drives both. For a remote node the request goes over its link, and the remote
+ * daemon keeps what the parameter cache keeps for this node. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/vec.h"
+#include "model/params.h"
+#include "node/core.h"
+#include "remote/link.h"
+#include "replica/state.h"
+
+enum {
+    MU_CORE_DIGEST_SIZE = 33,
+};
+
+enum mu_core_exec_kind {
+    MU_CORE_EXEC_FLIGHT,
+    MU_CORE_EXEC_FENCE,
+    MU_CORE_EXEC_RECURRING,
+    MU_CORE_EXEC_END, /* An unplanned stop: this node was fenced. */
+};
+
+/* An agent that is running. */
+struct mu_core_exec {
+    uint64_t exec_id; /* 0: free. */
+    enum mu_core_exec_kind kind;
+    uint64_t op_id; /* 0: its result is of no interest any more. */
+    uint32_t attempt;
+    struct mu_op_buffer op;
+    int64_t again_ms; /* A recurring one: the time until the next run. */
+    int64_t timeout_ms;
+    struct mu_instant began;
+    bool is_probe_for_stop; /* A probe runs in place of this stop, which may follow. */
+    bool is_inherited;      /* A former executor might have started it. */
+    bool is_masked;         /* It has not been sent the resource's secrets. */
+    char params_digest[MU_CORE_DIGEST_SIZE];
+};
+
+/* A recurring operation that this member repeats. */
+struct mu_core_recurring {
+    struct mu_op_buffer op; /* An empty resource marks a free entry. */
+    struct mu_instant due;
+    uint64_t exec_id;              /* Running now, or 0. */
+    struct mu_instant reported;    /* When a change was last sent. */
+    bool is_wanted;                /* Seen in the state in this pass. */
+    struct mu_instant rests_until; /* A plan is about to cancel it; or 0. */
+    bool is_to_choose;             /* It has not run since a demotion; see no_primary.c. */
+};
+
+typedef MU_VEC(uint64_t) mu_agents_op_ids;
+
+/* The vectors grow on the arena of the execution. */
+struct mu_agents {
+    uint32_t node_id;
+    struct mu_core_link *link; /* Null for this node. */
+    uint64_t serial;           /* Of the execution when 'recurring' was last refreshed. */
+    MU_VEC(struct mu_core_exec) execs;
+    MU_VEC(struct mu_core_recurring) recurring;
+    mu_agents_op_ids deferred; /* Operations and fencings that are to start later. */
+    mu_agents_op_ids unheard;  /* Live migrations that their target has not acknowledged. */
+    mu_agents_op_ids arrivals; /* Live migrations to the node that wait for its lease. */
+};
+
+/* agents.c: the running agents, and the requests for them. */
+/* Returns those of a node, or null if this member does not run its operations now. */
+struct mu_agents *mu_agents_find(struct mu_core *core, uint32_t node_id);
+/* Discards everything, and keeps the memory. */
+void mu_agents_clear(struct mu_agents *agents);
+/* Adds 'op_id' to one of the vectors, unless it is there. */
+void mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id);
+/* Returns a pending operation of 'resource' on the node, or null. */
+const struct mu_pending_op *mu_agents_find_pending(const struct mu_core *core,
+                                                   const struct mu_agents *agents,
+                                                   const char *resource);
+/* An 'exec_id' of 0 finds a free entry. */
+struct mu_core_exec *mu_agents_find_exec(struct mu_agents *agents, uint64_t exec_id);
+struct mu_core_exec *mu_agents_add_exec(struct mu_core *core, struct mu_agents *agents,
+                                        enum mu_core_exec_kind kind, struct mu_op op);
+struct mu_params mu_agents_resolve(struct mu_core *core, uint32_t node_id, uint32_t primitive,
+                                   struct mu_op op);
+/* Returns the request for 'exec'. 'primitive' is NONE for a removed resource. */
+struct mu_link_do mu_agents_prepare(struct mu_core *core, struct mu_agents *agents,
+                                    struct mu_core_exec *exec, uint32_t primitive);
+/* Adds what only the plan knows to the meta attributes. They must outlive the step. */
+void mu_agents_add_meta(struct mu_core *core, struct mu_link_do *run, const struct mu_pair *pairs,
+                        uint32_t count);
+void mu_agents_start(struct mu_core *core, struct mu_agents *agents, const struct mu_link_do *run);
+void mu_agents_kill(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id);
+struct mu_op_result mu_agents_make_result(const struct mu_core *core,
+                                          const struct mu_exec_result *event);
+
+/* recurring.c: repeats the recurring operations that the node's history lists. */
+void mu_recurring_consider(struct mu_core *core, struct mu_agents *agents);
+struct mu_instant mu_recurring_deadline(const struct mu_agents *agents);
+void mu_recurring_result(struct mu_core *core, struct mu_agents *agents,
+                         const struct mu_core_exec *exec, const struct mu_exec_result *event);
+/* Brings the monitors of a resource forward: something about it has changed. */
+void mu_recurring_check(struct mu_core *core, struct mu_agents *agents, const char *resource);
+/* Returns the time until the next run: a moment that interval-origin names, not sooner than after
+ * half an interval, or 'usual_ms'. */
+int64_t mu_recurring_again_ms(const struct mu_params *params, int64_t interval_ms,
+                              int64_t usual_ms);
+
+/* no_primary.c: an instance is being notified; and whether a monitor is to run before its time
+ * because of that. */
+void mu_no_primary_hear(struct mu_agents *agents, const struct mu_pending_op *notify);
+bool mu_no_primary_is_due(const struct mu_core *core, const struct mu_agents *agents,
+                          const struct mu_core_recurring *recurring);
+
+/* migration.c: a live migration starts only when the executor of its target has acknowledged it.
+ * Otherwise the resource could arrive where no probe follows, should the source be lost. */
+/* Acknowledges 'pending' if it migrates to a node whose operations this member runs. */
+void mu_migration_acknowledge(struct mu_core *core, const struct mu_pending_op *pending);
+/* The same for every pending migration from or to 'node_id'; 0: any node. */
+void mu_migration_acknowledge_all(struct mu_core *core, uint32_t node_id);
+/* Takes the acknowledgement of the member 'sender_id'. */
+void mu_migration_receive(struct mu_core *core, uint32_t sender_id, uint64_t op_id);
+/* Retries acknowledgements, and gives up migrations whose target cannot take them. */
+void mu_migration_consider(struct mu_core *core, struct mu_agents *agents);
+
+/* Adjusts the result that a remote node reports for a resource that may not run there:
+ * "not configured" would stop the resource on all nodes, and a failed stop needs a remedy. */
+void mu_agents_confine(struct mu_core *core, const struct mu_agents *agents,
+                       const struct mu_core_exec *exec, struct mu_link_done *done);
+
+#endif /* MU_NODE_AGENTS_H */

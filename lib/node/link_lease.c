@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Grants the lease of a remote node, and tells it whether it holds work.
+ *
+ * A BEAT of the node is granted only after a LINKS message that was sent later has come back in a
+ * view with quorum. The lease then ends within its length of a moment at which the cluster still
+ * gave this member the link. */
+
+#include "base/text.h"
+#include "node/core_private.h"
+#include "node/work.h"
+#include "replica/safety.h"
+
+/* The timeout that a remote node's watchdog is asked for. */
+static const int64_t WATCHDOG_MS = 5000;
+/* The first BEAT frames that may hasten a grant: the watchdog is opened, then the node armed. */
+static const uint32_t HASTE_COUNT_MAX = 4;
+
+static bool
+is_empty(struct mu_core *core, struct mu_core_link *link, const struct mu_state_node *node)
+{
+    struct mu_link_lease *lease = &link->lease;
+
+    if (lease->empty_serial == core->execution.serial) {
+        return lease->is_empty;
+    }
+    lease->empty_serial = core->execution.serial;
+    lease->is_empty = mu_work_is_remote_idle(&core->state, node);
+    if (lease->is_empty && node->remote.lease_ms > 0) {
+        if (!core->links.engaged) {
+            core->links.engaged = mu_work_list_engaged(&core->scratch, &core->state);
+        }
+        lease->is_empty = mu_map_find(core->links.engaged, node->id) == 0;
+    }
+    return lease->is_empty;
+}
+
+static void
+grant_advance(const struct mu_core *core, struct mu_link_lease *lease)
+{
+    if (lease->waiting_number != 0 && lease->waiting_round < core->links.confirmed_round) {
+        lease->number = lease->waiting_number;
+        lease->waiting_number = 0;
+    }
+}
+
+static void
+beat_send(struct mu_core *core, struct mu_core_link *link, bool is_told_empty)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+    struct mu_link_frame frame = {.type = MU_LINK_BEAT, .beat.is_empty = is_told_empty};
+
+    grant_advance(core, &link->lease);
+    if (node && node->executor_id == core->node_id && core->state.is_quorate) {
+        frame.beat.number = link->lease.number;
+        frame.beat.terms =
+            (struct mu_link_terms){.lease_ms = node->remote.lease_ms,
+                                   .watchdog_ms = node->remote.lease_ms > 0 ? WATCHDOG_MS : 0};
+    }
+    link->lease.is_told_empty = is_told_empty;
+    link->beats_sent++;
+    if (frame.beat.number != 0 && frame.beat.terms.lease_ms == 0 &&
+        link->lease.terms.lease_ms > 0) {
+        link->lease.terms = frame.beat.terms;
+        link->lease.disarming_count = link->beats_sent;
+    }
+    (void)mu_links_send(core, link, &frame);
+}
+
+void
+mu_link_lease_beat(struct mu_core *core, struct mu_core_link *link)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+
+    /* All links beat in the same step. */
+    link->beat_due.ms = core->now.ms - core->now.ms % MU_LINK_BEAT_MS + MU_LINK_BEAT_MS;
+    beat_send(core, link, node && is_empty(core, link, node));
+}
+
+void
+mu_link_lease_release(struct mu_core *core, struct mu_core_link *link)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+
+    /* Unmanaged resources go on running, and are not recovered elsewhere. */
+    beat_send(core, link,
+              node && (is_empty(core, link, node) || mu_safety_is_left_alone(&core->state, node)));
+    core->links.engaged = NULL;
+}
+
+static void
+fault_note(struct mu_core *core, struct mu_core_link *link, const struct mu_state_node *node,
+           const char *fault)
+{
+    if (*fault && !link->lease.is_fault_logged) {
+        link->lease.is_fault_logged = true;
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_FENCE,
+                      "remote node \"%s\" cannot fence itself, so it needs a fence device: %s",
+                      node->name, mu_text_clean(&core->scratch, fault, MU_TEXT_LINE))
+            ->node = node->name;
+    }
+    link->lease.has_fault = *fault != '\0';
+}
+
+void
+mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
+                      const struct mu_link_beat *beat)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+    struct mu_link_lease *lease = &link->lease;
+
+    if (!node) {
+        return;
+    }
+    if (!mu_link_terms_equal(lease->terms, beat->terms) || lease->has_fault != !!*beat->fault) {
+        mu_links_wake(core, link);
+        mu_remote_work_changed(core, link->node_id);
+    }
+    if (beat->received_count >= lease->disarming_count) {
+        lease->terms = beat->terms;
+    }
+    lease->is_holding = !beat->is_empty;
+    fault_note(core, link, node, beat->fault);
+    grant_advance(core, lease);
+    if (lease->waiting_number == 0 || lease->waiting_round == core->links.round) {
+        lease->waiting_number = beat->number;
+        lease->waiting_round = core->links.round;
+    }
+    if (link->phase == MU_LINK_PHASE_UP && node->remote.lease_ms > 0 &&
+        lease->terms.lease_ms == 0 && lease->haste_count < HASTE_COUNT_MAX) {
+        lease->haste_count++;
+        lease->is_awaiting = core->links.is_grant_awaited = true;
+    }
+}
+
+/* The node takes frames in order, so it holds work before any that follows this BEAT. */
+bool
+mu_link_lease_admit(struct mu_core *core, struct mu_core_link *link)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+
+    if (!node || node->remote.lease_ms == 0 || link->lease.has_fault) {
+        return node != NULL;
+    }
+    if (link->lease.terms.lease_ms == 0 || node->remote.watchdog_ms == 0) {
+        return false;
+    }
+    if (link->lease.is_told_empty) {
+        beat_send(core, link, false);
+        link->lease.is_holding = false;
+    }
+    return true;
+}
+
+bool
+mu_link_lease_admit_arrival(struct mu_core *core, struct mu_core_link *link)
+{
+    return mu_link_lease_admit(core, link) &&
+           (link->lease.terms.lease_ms == 0 || link->lease.is_holding);
+}

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Repeats the recurring operations of a node, and reports the results that have changed. */
+
+#include <string.h>
+
+#include "base/panic.h"
+#include "model/names.h"
+#include "node/core_private.h"
+#include "replica/runner.h"
+
+static const int64_t REPORT_MS = 2000;
+static const int64_t CHECK_AGAIN_MS = 100;
+static const int64_t REST_MS = 10000;
+
+int64_t
+mu_recurring_again_ms(const struct mu_params *params, int64_t interval_ms, int64_t usual_ms)
+{
+    if (!params->has_origin) {
+        return usual_ms;
+    }
+    return params->start_delay_ms < interval_ms / 2 ? params->start_delay_ms + interval_ms
+                                                    : params->start_delay_ms;
+}
+
+static struct mu_core_recurring *
+recurring_find(struct mu_agents *agents, struct mu_op op)
+{
+    for (size_t i = 0; i < agents->recurring.count; i++) {
+        struct mu_core_recurring *recurring = &agents->recurring.items[i];
+
+        if (recurring->op.resource[0] && mu_op_equal(mu_op_load(&recurring->op), op)) {
+            return recurring;
+        }
+    }
+    return NULL;
+}
+
+static const struct mu_state_history *
+row_find(const struct mu_core *core, uint32_t node_id, struct mu_op op)
+{
+    const struct mu_state_history key = {.node_id = node_id, .op = op, .slot = MU_SLOT_RECURRING};
+
+    return mu_state_find_history(&core->state, &key);
+}
+
+/* A result does not count while its instance is being changed. An instance that is being notified
+ * can answer strangely, but it does run. */
+static bool
+is_heeded(const struct mu_core *core, const struct mu_pending_op *pending,
+          const struct mu_exec_result *event)
+{
+    return core->phase == MU_CORE_ACTIVE && event->end != MU_OP_END_CANCELLED &&
+           (!pending || (pending->task == MU_TASK_NOTIFY && event->end == MU_OP_END_EXITED &&
+                         event->rc == MU_RC_NOT_RUNNING));
+}
+
+void
+mu_recurring_result(struct mu_core *core, struct mu_agents *agents, const struct mu_core_exec *exec,
+                    const struct mu_exec_result *event)
+{
+    struct mu_core_recurring *recurring = recurring_find(agents, mu_op_load(&exec->op));
+    const struct mu_state_history *row = row_find(core, agents->node_id, mu_op_load(&exec->op));
+    struct mu_body_recurring news = {.op = mu_op_load(&exec->op),
+                                     .result = mu_agents_make_result(core, event),
+                                     .node_id = agents->link ? agents->node_id : 0};
+    bool is_ok = event->end == MU_OP_END_EXITED;
+
+    if (!recurring || recurring->exec_id != exec->exec_id) {
+        return; /* Cancelled meanwhile. */
+    }
+    recurring->exec_id = 0;
+    if (!row || !is_heeded(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
+        return;
+    }
+    if (is_ok == (row->status == MU_OP_STATUS_DONE) && (!is_ok || event->rc == row->rc)) {
+        return;
+    }
+    if (recurring->reported.ms != 0 && core->now.ms - recurring->reported.ms < REPORT_MS) {
+        return; /* The report is on its way. */
+    }
+    recurring->reported = core->now;
+    (void)mu_outbox_send(core, MU_MSG_RECURRING, MU_LANE_RESULT,
+                         mu_body_encode(&core->scratch, mu_body_recurring, &news));
+}
+
+/* The plan has asked for the first run. The others are spread, so that a hundred resources, or one
+ * resource on a hundred nodes, are not monitored at once. */
+static void
+recurring_add(struct mu_core *core, struct mu_agents *agents, const struct mu_state_history *row)
+{
+    struct mu_core_recurring *recurring = recurring_find(agents, row->op);
+    int64_t half_ms = row->op.interval_ms / 2;
+    struct mu_params params = {.has_origin = false};
+    uint32_t primitive;
+    uint64_t spread;
+
+    if (recurring) {
+        recurring->is_wanted = true;
+        return;
+    }
+    for (size_t i = 0; i < agents->recurring.count && !recurring; i++) {
+        if (!agents->recurring.items[i].op.resource[0]) {
+            recurring = &agents->recurring.items[i];
+        }
+    }
+    if (!recurring) {
+        recurring = mu_vec_add(&core->execution.arena, &agents->recurring);
+    }
+    *recurring = (struct mu_core_recurring){.is_wanted = true};
+    mu_op_store(&recurring->op, row->op);
+    spread = mu_digest_of(row->op.resource, strlen(row->op.resource)).low ^
+             (agents->link ? agents->node_id : 0);
+    primitive = mu_state_find_primitive(core->state.config, row->op.resource);
+    if (primitive != MU_CONFIG_NONE) {
+        params = mu_agents_resolve(core, agents->node_id, primitive, row->op);
+    }
+    recurring->due = mu_instant_after(
+        core->now, mu_recurring_again_ms(&params, row->op.interval_ms,
+                                         half_ms + (int64_t)(spread % (uint64_t)(half_ms + 1))));
+}
+
+/* Brings the list in line with the history. A connection is monitored by its link. */
+static void
+refresh(struct mu_core *core, struct mu_agents *agents)
+{
+    const struct mu_state_node_history *history =
+        mu_state_node_history(&core->state, agents->node_id);
+
+    agents->serial = core->execution.serial;
+    for (size_t i = 0; i < agents->recurring.count; i++) {
+        agents->recurring.items[i].is_wanted = false;
+    }
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (row->slot == MU_SLOT_RECURRING &&
+            !mu_config_is_connection(row->agent.provider, row->agent.type)) {
+            recurring_add(core, agents, row);
+        }
+    }
+    for (size_t i = 0; i < agents->recurring.count; i++) {
+        if (!agents->recurring.items[i].is_wanted) {
+            agents->recurring.items[i].op.resource[0] = '\0';
+        }
+    }
+}
+
+static bool
+is_to_cancel(const struct mu_core *core, uint32_t node_id, struct mu_op op)
+{
+    for (uint32_t i = 0; i < core->state.actions_count; i++) {
+        const struct mu_state_action *action = &core->state.actions[i];
+
+        if (action->task == MU_TASK_CANCEL && action->node_id == node_id &&
+            mu_op_equal(action->op, op)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A change of role does not wait for one more monitor of the former role, unless the change does
+ * not come: a notification might be hanging. */
+static bool
+is_resting(const struct mu_core *core, uint32_t node_id, struct mu_core_recurring *recurring)
+{
+    if (!is_to_cancel(core, node_id, mu_op_load(&recurring->op))) {
+        recurring->rests_until = (struct mu_instant){.ms = 0};
+        return false;
+    }
+    if (recurring->rests_until.ms == 0) {
+        recurring->rests_until = mu_instant_after(core->now, REST_MS);
+    }
+    return !mu_instant_is_due(recurring->rests_until, core->now);
+}
+
+/* An instance whose notification hangs might have died of it, so it is monitored again after half
+ * of the timeout. */
+static bool
+is_suspended(const struct mu_core *core, const struct mu_pending_op *pending)
+{
+    return pending && (pending->task != MU_TASK_NOTIFY ||
+                       mu_runner_age_ms(&core->state, pending) < pending->timeout_ms / 2);
+}
+
+/* The plan cancels the monitor of a former role later; until then it would only fail. */
+static bool
+is_of_former_role(const struct mu_core *core, uint32_t node_id, struct mu_op op)
+{
+    const struct mu_state_history *row = row_find(core, node_id, op);
+    const struct mu_state_history *last = mu_state_find_history(
+        &core->state, &(struct mu_state_history){
+                          .node_id = node_id, .op.resource = op.resource, .slot = MU_SLOT_LAST});
+    enum mu_op_task task = last ? mu_names_op_task(last->op.name) : MU_OP_TASK_OTHER;
+    bool is_for_promoted = row && row->expected_rc == MU_RC_PROMOTED;
+
+    return row && last && last->status == MU_OP_STATUS_DONE && last->rc == 0 &&
+           (is_for_promoted ? task == MU_OP_TASK_DEMOTE : task == MU_OP_TASK_PROMOTE);
+}
+
+/* Until a node has joined, its history is that of an earlier daemon. */
+static bool
+has_joined(const struct mu_core *core, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, node_id);
+
+    return node && (node->state == MU_NODE_STATE_ACTIVE || node->state == MU_NODE_STATE_LEAVING);
+}
+
+static void
+recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_recurring *recurring)
+{
+    const struct mu_op op = mu_op_load(&recurring->op);
+    const struct mu_pending_op *pending = mu_agents_find_pending(core, agents, op.resource);
+    uint32_t primitive = mu_state_find_primitive(core->state.config, op.resource);
+    const struct mu_pair *planned = NULL;
+    uint32_t planned_count = 0;
+    struct mu_core_exec *exec;
+    struct mu_link_do run;
+    bool is_cached;
+
+    recurring->due = mu_instant_after(core->now, op.interval_ms);
+    if (is_resting(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
+        is_suspended(core, pending) || primitive == MU_CONFIG_NONE ||
+        is_of_former_role(core, agents->node_id, op)) {
+        return;
+    }
+    is_cached = !agents->link && mu_param_cache_get(core, op, &planned, &planned_count);
+    if (!is_cached && !has_joined(core, agents->node_id)) {
+        return; /* With fewer meta attributes, its agent might find a fault where none is. */
+    }
+    exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_RECURRING, op);
+    recurring->exec_id = exec->exec_id;
+    recurring->is_to_choose = false;
+    run = mu_agents_prepare(core, agents, exec, primitive);
+    recurring->due = mu_instant_after(core->now, exec->again_ms);
+    mu_assert(run.request.timeout_ms >= 0);
+    run.request.is_beside = pending != NULL;
+    if (is_cached) {
+        mu_agents_add_meta(core, &run, planned, planned_count);
+    }
+    mu_agents_start(core, agents, &run);
+}
+
+void
+mu_recurring_consider(struct mu_core *core, struct mu_agents *agents)
+{
+    if (agents->serial != core->execution.serial) {
+        refresh(core, agents);
+    }
+    for (size_t i = 0; i < agents->recurring.count; i++) {
+        struct mu_core_recurring *recurring = &agents->recurring.items[i];
+
+        if (mu_no_primary_is_due(core, agents, recurring)) {
+            recurring->is_to_choose = false;
+            recurring->due = core->now;
+        }
+        if (recurring->op.resource[0] && mu_instant_is_due(recurring->due, core->now)) {
+            recurring_run(core, agents, recurring);
+        }
+    }
+}
+
+void
+mu_recurring_check(struct mu_core *core, struct mu_agents *agents, const char *resource)
+{
+    for (size_t i = 0; i < agents->recurring.count; i++) {
+        struct mu_core_recurring *recurring = &agents->recurring.items[i];
+
+        if (strcmp(recurring->op.resource, resource) == 0 &&
+            strcmp(recurring->op.name, "monitor") == 0) {
+            /* One that runs might have started before the change. */
+            recurring->due =
+                mu_instant_after(core->now, recurring->exec_id != 0 ? CHECK_AGAIN_MS : 0);
+        }
+    }
+}
+
+struct mu_instant
+mu_recurring_deadline(const struct mu_agents *agents)
+{
+    struct mu_instant deadline = MU_INSTANT_NEVER;
+
+    for (size_t i = 0; i < agents->recurring.count; i++) {
+        if (agents->recurring.items[i].op.resource[0]) {
+            deadline = mu_instant_min(deadline, agents->recurring.items[i].due);
+        }
+    }
+    return deadline;
+}

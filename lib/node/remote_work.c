@@ -1,0 +1,505 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/remote_work.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "node/core_private.h"
+#include "replica/job_scene.h"
+#include "replica/load_targets.h"
+
+enum {
+    TICK_MS = 1000,
+    RETRY_MS = 50, /* For a run that this member may not start at the moment. */
+    /* Without quorum, a majority gets this long to take the nodes over with their runs. */
+    TAKEOVER_MS = 10000,
+    WINDOW_SIZE = 192 << 10, /* No run starts while a node has this much to read. */
+    REPLY_SIZE_MAX = 128 << 10,
+};
+
+/* ---- The nodes ------------------------------------------------------------------------ */
+
+static size_t
+node_position(const struct mu_core_remote_work *all, uint32_t node_id)
+{
+    size_t low = 0;
+    size_t high = all->nodes.count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (all->nodes.items[middle]->runs.node_id < node_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static struct mu_remote_work_node *
+node_find(const struct mu_core *core, uint32_t node_id)
+{
+    const struct mu_core_remote_work *all = &core->remote_work;
+    size_t at = node_position(all, node_id);
+
+    return at < all->nodes.count && all->nodes.items[at]->runs.node_id == node_id
+               ? all->nodes.items[at]
+               : NULL;
+}
+
+static struct mu_remote_work_node *
+node_add(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_core_remote_work *all = &core->remote_work;
+    struct mu_remote_work_node *node =
+        all->spares.count > 0 ? all->spares.items[--all->spares.count]
+                              : mu_arena_new(&all->arena, struct mu_remote_work_node, 1);
+    size_t at = node_position(all, node_id);
+
+    node->runs.arena = &all->arena;
+    node->runs.node_id = node_id;
+    node->runs.bindings.count = 0;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
+    (void)mu_vec_add(&all->arena, &all->nodes);
+    for (size_t i = all->nodes.count - 1; i > at; i--) {
+        all->nodes.items[i] = all->nodes.items[i - 1];
+    }
+    all->nodes.items[at] = node;
+    return node;
+}
+
+static void
+node_wake(struct mu_core *core, struct mu_remote_work_node *node)
+{
+    node->due = core->now;
+    core->remote_work.due = core->now;
+}
+
+/* The node is told everything again, from a new list of its runs. */
+static void
+node_disown(struct mu_core *core, struct mu_remote_work_node *node)
+{
+    mu_runs_disown(&node->runs);
+    node->is_synced = false;
+    node->measure_sum = 0;
+    node->publisher = (struct mu_load_publisher){0};
+    core->remote_work.seen = (struct mu_runs_stamp){0};
+    node_wake(core, node);
+}
+
+void
+mu_remote_work_changed(struct mu_core *core, uint32_t node_id)
+{
+    uint64_t session = mu_links_session(core, node_id);
+    struct mu_remote_work_node *node = node_find(core, node_id);
+
+    if (!node && session == 0) {
+        return;
+    }
+    node = node ? node : node_add(core, node_id);
+    if (node->session != session) {
+        node->session = session;
+        node->unread_size = 0;
+        node->is_pinging = false;
+        node->askers_count = 0;
+        node_disown(core, node);
+    }
+    node_wake(core, node);
+}
+
+void
+mu_remote_work_disown(struct mu_core *core)
+{
+    for (size_t i = 0; i < core->remote_work.nodes.count; i++) {
+        node_disown(core, core->remote_work.nodes.items[i]);
+    }
+}
+
+/* Renews the lists of runs if the job table might have changed. */
+static void
+nodes_refresh(struct mu_core *core)
+{
+    struct mu_core_remote_work *all = &core->remote_work;
+    const struct mu_jobs *jobs = &core->state.jobs;
+    struct mu_runs_stamp stamp = mu_runs_stamp_make(core);
+
+    if ((jobs->runs_count == 0 && !all->had_runs) || mu_runs_stamp_is_equal(&stamp, &all->seen)) {
+        return;
+    }
+    all->seen = stamp;
+    all->had_runs = jobs->runs_count > 0;
+    for (size_t i = 0; i < all->nodes.count; i++) {
+        struct mu_remote_work_node *node = all->nodes.items[i];
+
+        if (node->runs.numbers.count > 0 || node->runs.ends.count > 0) {
+            node_wake(core, node);
+        }
+        node->runs.numbers.count = 0;
+    }
+    for (uint32_t i = 0; i < jobs->runs_count; i++) {
+        struct mu_remote_work_node *node = node_find(core, jobs->runs[i].node_id);
+
+        if (!node || node->session == 0) {
+            continue;
+        }
+        if (node->runs.numbers.count == 0) {
+            const struct mu_state_node *row = mu_state_find_node(&core->state, node->runs.node_id);
+
+            node->runs.life = row ? mu_job_life(row->boot_id) : 0;
+            node_wake(core, node);
+        }
+        mu_runs_offer(&node->runs, &jobs->runs[i]);
+    }
+}
+
+/* ---- To a node ------------------------------------------------------------------------ */
+
+void
+mu_remote_work_send(struct mu_core *core, uint32_t node_id, const struct mu_work *work)
+{
+    struct mu_remote_work_node *node = node_find(core, node_id);
+
+    if (node && node->session != 0) {
+        struct mu_span payload = mu_work_encode(work, &core->scratch);
+
+        node->unread_size += payload.size;
+        mu_links_send_job(core, node_id, payload);
+    }
+}
+
+static void
+query_send(struct mu_core *core, struct mu_remote_work_node *node, struct mu_work_query query,
+           struct mu_remote_work_asker asker)
+{
+    node->askers[node->askers_count++] = asker;
+    mu_remote_work_send(core, node->runs.node_id,
+                        &(struct mu_work){.type = MU_WORK_QUERY, .query = query});
+}
+
+bool
+mu_remote_work_admit(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_remote_work_node *node = node_find(core, node_id);
+
+    if (node->unread_size >= WINDOW_SIZE && !node->is_pinging) {
+        node->is_pinging = true;
+        query_send(core, node, (struct mu_work_query){.is_ping = true},
+                   (struct mu_remote_work_asker){0});
+    }
+    return !node->is_pinging && mu_links_admit(core, node_id);
+}
+
+/* The primitives that were probed on the node: it has seen their agents already. */
+static void
+resources_list(struct mu_core *core, uint32_t node_id, struct mu_work_query *query)
+{
+    const struct mu_config *config = core->state.config;
+    const struct mu_state_node_history *history = mu_state_node_history(&core->state, node_id);
+    uint32_t last = MU_CONFIG_NONE;
+
+    query->resources = mu_arena_new(&core->scratch, struct mu_config_resource, history->count + 1);
+    for (uint32_t i = 0; config && i < history->count; i++) {
+        uint32_t primitive = mu_state_find_primitive(config, history->rows[i].op.resource);
+
+        if (primitive != MU_CONFIG_NONE && primitive != last) {
+            query->resources[query->resources_count++] = config->resources[primitive];
+            last = primitive;
+        }
+    }
+}
+
+/* A node that has left too many queries unanswered is silent to further ones. */
+static void
+query_relay(struct mu_core *core, struct mu_remote_work_node *node,
+            const struct mu_event_remote_query *event)
+{
+    struct mu_work_query query = {.text = event->text};
+
+    if (!node || node->session == 0 || node->askers_count >= MU_REMOTE_WORK_QUERIES_MAX ||
+        !mu_job_scene_is_host(&core->state, node->runs.node_id)) {
+        return;
+    }
+    if (event->is_about_resources) {
+        resources_list(core, node->runs.node_id, &query);
+    }
+    query_send(core, node, query,
+               (struct mu_remote_work_asker){.node_id = event->asker_id,
+                                             .request = event->request});
+}
+
+void
+mu_remote_work_query(struct mu_core *core, const struct mu_event_remote_query *event)
+{
+    if (event->node_id != 0) {
+        query_relay(core, node_find(core, event->node_id), event);
+        return;
+    }
+    for (size_t i = 0; i < core->remote_work.nodes.count; i++) {
+        query_relay(core, core->remote_work.nodes.items[i], event);
+    }
+}
+
+const struct mu_runs *
+mu_remote_work_runs(const struct mu_core *core, uint32_t node_id)
+{
+    const struct mu_remote_work_node *node = node_find(core, node_id);
+
+    return node ? &node->runs : NULL;
+}
+
+void
+mu_remote_work_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource)
+{
+    struct mu_remote_work_node *node = node_find(core, node_id);
+
+    if (node) {
+        nodes_refresh(core);
+        mu_runs_stop_bound(core, &node->runs, resource);
+    }
+}
+
+/* A partition that cannot store the ends has done all it can once it knows them. */
+bool
+mu_remote_work_vacate(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_remote_work_node *node = node_find(core, node_id);
+    bool can_store = core->state.is_quorate && core->state.is_complete;
+
+    if (!node || node->session == 0) {
+        return true;
+    }
+    nodes_refresh(core);
+    mu_runs_stop(core, &node->runs, UINT64_MAX);
+    for (size_t i = 0; i < node->runs.numbers.count; i++) {
+        if (can_store || !mu_runs_has_ended(&node->runs, node->runs.numbers.items[i])) {
+            return false;
+        }
+    }
+    return !can_store || !mu_job_scene_has_entry(&core->state, MU_JOB_ENTRY_GRANT, node_id);
+}
+
+/* ---- From a node ---------------------------------------------------------------------- */
+
+/* A run that the table does not have yet reports its end again when it is begun. */
+static bool
+end_receive(struct mu_core *core, struct mu_remote_work_node *node, const struct mu_work *work)
+{
+    const struct mu_job_run *run = mu_job_table_find_run(&core->state.jobs, work->number);
+
+    if (work->result.how == MU_JOB_LOST || (run && run->node_id != node->runs.node_id)) {
+        return false;
+    }
+    if (run) {
+        mu_runs_ended(core, &node->runs,
+                      &(struct mu_event_job_end){
+                          .number = work->number,
+                          .how = work->result.how,
+                          .rc = work->result.rc,
+                          .text = mu_text_clean(&core->scratch, work->result.text, MU_TEXT_LINE)});
+        node_wake(core, node);
+    } else if (work->number < core->state.jobs.next_run) {
+        mu_remote_work_send(core, node->runs.node_id,
+                            &(struct mu_work){.type = MU_WORK_TAKEN, .number = work->number});
+    }
+    return true;
+}
+
+static bool
+reply_receive(struct mu_core *core, struct mu_remote_work_node *node, const char *text)
+{
+    struct mu_remote_work_asker asker = node->askers[0];
+    const struct mu_state_node *from = mu_state_find_node(&core->state, node->runs.node_id);
+    const struct mu_state_node *to = mu_state_find_node(&core->state, asker.node_id);
+
+    if (node->askers_count == 0) {
+        return false;
+    }
+    memmove(node->askers, node->askers + 1, --node->askers_count * sizeof(*node->askers));
+    if (asker.node_id == 0) {
+        node->is_pinging = false;
+        node->unread_size = 0;
+        node_wake(core, node);
+    } else if (from && to && *text && strlen(text) <= REPLY_SIZE_MAX) {
+        mu_outbox_send_request(
+            core, MU_LANE_BULK,
+            (struct mu_request){.type = MU_REQUEST_NODE_REPLY,
+                                .resource = from->name,
+                                .node = to->name,
+                                .name = mu_text_make(&core->scratch, "%" PRIu64, asker.request),
+                                .value = text});
+    }
+    return true;
+}
+
+const char *
+mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span payload)
+{
+    struct mu_remote_work_node *node = node_find(core, node_id);
+    struct mu_work work;
+
+    if (!mu_work_is_from_remote(payload) || !mu_work_decode(payload, &core->scratch, &work)) {
+        return "has sent an invalid JOB frame";
+    }
+    if (!node || node->session == 0) {
+        return NULL;
+    }
+    if (work.type == MU_WORK_LOAD) {
+        return mu_remote_loads_measured(core, node_id, work.bytes)
+                   ? NULL
+                   : "has sent an invalid load report";
+    }
+    if (work.type == MU_WORK_END && core->phase != MU_CORE_ACTIVE) {
+        node_disown(core, node); /* The node repeats the end when its runs are begun again. */
+        return NULL;
+    }
+    if (work.type == MU_WORK_END) {
+        return end_receive(core, node, &work) ? NULL
+                                              : "has reported on a job run that it was not given";
+    }
+    return reply_receive(core, node, work.text) ? NULL
+                                                : "has replied to a query that it was not sent";
+}
+
+/* ---- After each event ----------------------------------------------------------------- */
+
+static void
+sync_send(struct mu_core *core, struct mu_remote_work_node *node)
+{
+    node->is_synced = true;
+    node->has_listed = node->runs.numbers.count > 0;
+    mu_remote_work_send(core, node->runs.node_id,
+                        &(struct mu_work){.type = MU_WORK_SYNC,
+                                          .number = core->state.jobs.next_run,
+                                          .open = node->runs.numbers.items,
+                                          .open_count = (uint32_t)node->runs.numbers.count});
+}
+
+/* The checksum of the targets includes the revision, and so most changes of the policy. */
+static void
+measure_send(struct mu_core *core, struct mu_remote_work_node *node)
+{
+    const struct mu_state *state = &core->state;
+    uint32_t node_id = node->runs.node_id;
+    struct mu_work_measure measure = {.policy = mu_core_get_load_policy(core),
+                                      .reporters_count = state->nodes_count,
+                                      .targets_sum = mu_load_targets_sum(state, node_id)};
+    uint64_t sum = (measure.targets_sum + (uint64_t)measure.policy.hold_ms * 101 +
+                    (uint64_t)measure.policy.threshold) << 1 | 1;
+
+    if (sum != node->measure_sum && mu_job_scene_is_host(state, node_id)) {
+        measure.targets = mu_load_targets_list(state, node_id, &core->scratch);
+        mu_remote_work_send(core, node_id,
+                            &(struct mu_work){.type = MU_WORK_MEASURE, .measure = measure});
+    }
+    node->measure_sum = sum;
+}
+
+static bool
+must_stop(const struct mu_core *core)
+{
+    return mu_runs_must_stop(core) &&
+           (!core->state.config->options.fencing_enabled ||
+            core->now.ms - core->remote_work.unquorate_since.ms >= TAKEOVER_MS);
+}
+
+static void
+node_serve(struct mu_core *core, struct mu_remote_work_node *node)
+{
+    struct mu_runs *runs = &node->runs;
+
+    /* The second SYNC ends the runs that were listed, and whose end another member reported. */
+    if (node->session != 0 &&
+        (!node->is_synced || (node->has_listed && runs->numbers.count == 0)) &&
+        !mu_job_scene_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id)) {
+        sync_send(core, node);
+    }
+    if (node->session != 0 && node->measure_sum == 0) {
+        measure_send(core, node);
+    }
+    if (node->is_synced) {
+        mu_runs_start(core, runs);
+    }
+    if (must_stop(core)) {
+        mu_runs_stop(core, runs, UINT64_MAX);
+    }
+    mu_runs_report(core, runs);
+    node->due = mu_runs_deadline(core, runs);
+    if (mu_instant_is_due(node->due, core->now) ||
+        (runs->is_waiting && runs->prefetched == 0 && core->state.is_quorate)) {
+        node->due = mu_instant_after(core->now, RETRY_MS);
+    }
+}
+
+/* Does what is not urgent, and drops the nodes that are no longer ours. */
+static void
+tick(struct mu_core *core)
+{
+    struct mu_core_remote_work *all = &core->remote_work;
+    bool is_changed = all->tick_version != core->state.version;
+    size_t kept = 0;
+
+    all->tick = mu_instant_after(core->now, TICK_MS);
+    all->tick_version = core->state.version;
+    for (size_t i = 0; i < all->nodes.count; i++) {
+        struct mu_remote_work_node *node = all->nodes.items[i];
+        uint32_t node_id = node->runs.node_id;
+        const struct mu_load *load = mu_remote_loads_find(core, node_id);
+
+        if (node->session == 0 && node->runs.ends.count == 0) {
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
+            *mu_vec_add(&all->arena, &all->spares) = node;
+            continue;
+        }
+        all->nodes.items[kept++] = node;
+        node_wake(core, node);
+        if (node->session != 0 && load) {
+            mu_load_attributes_publish(core, &node->publisher, load);
+        }
+    }
+    all->nodes.count = kept;
+    for (size_t i = 0; is_changed && i < all->nodes.count; i++) {
+        measure_send(core, all->nodes.items[i]);
+    }
+    mu_remote_loads_send(core);
+}
+
+void
+mu_remote_work_consider(struct mu_core *core)
+{
+    struct mu_core_remote_work *all = &core->remote_work;
+
+    if (all->nodes.count == 0 || core->phase != MU_CORE_ACTIVE) {
+        return;
+    }
+    if (core->state.is_quorate || all->unquorate_since.ms == 0) {
+        all->unquorate_since.ms = core->state.is_quorate ? 0 : core->now.ms;
+    }
+    nodes_refresh(core);
+    if (mu_instant_is_due(all->tick, core->now)) {
+        tick(core);
+    }
+    if (!mu_instant_is_due(all->due, core->now)) {
+        return;
+    }
+    all->due = MU_INSTANT_NEVER;
+    for (size_t i = 0; i < all->nodes.count; i++) {
+        struct mu_remote_work_node *node = all->nodes.items[i];
+
+        if (mu_instant_is_due(node->due, core->now)) {
+            node_serve(core, node);
+        }
+        all->due = mu_instant_min(all->due, node->due);
+    }
+}
+
+struct mu_instant
+mu_remote_work_deadline(const struct mu_core *core)
+{
+    const struct mu_core_remote_work *all = &core->remote_work;
+
+    return all->nodes.count > 0 && core->phase == MU_CORE_ACTIVE
+               ? mu_instant_min(all->due, all->tick)
+               : MU_INSTANT_NEVER;
+}

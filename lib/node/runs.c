@@ -1,0 +1,402 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/runs.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "job/prefetch.h"
+#include "node/core_private.h"
+#include "replica/job_scene.h"
+
+struct mu_runs_stamp
+mu_runs_stamp_make(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    return (struct mu_runs_stamp){.decided = state->jobs.decided,
+                                  .epoch = state->epoch,
+                                  .view = state->view,
+                                  .version = state->version,
+                                  .is_complete = state->is_complete};
+}
+
+bool
+mu_runs_stamp_is_equal(const struct mu_runs_stamp *a, const struct mu_runs_stamp *b)
+{
+    return a->decided == b->decided && a->epoch == b->epoch && a->view == b->view &&
+           a->version == b->version && a->is_complete == b->is_complete;
+}
+
+void
+mu_runs_offer(struct mu_runs *runs, const struct mu_job_run *run)
+{
+    if (run->node_id == runs->node_id && run->life == runs->life) {
+        *mu_vec_add(runs->arena, &runs->numbers) = run->number;
+    }
+}
+
+void
+mu_runs_disown(struct mu_runs *runs)
+{
+    runs->begun = 0;
+    runs->prefetched = 0;
+    runs->is_prefetch_over = false;
+    runs->is_waiting = false;
+    runs->first_fresh = 0;
+    runs->numbers.count = 0;
+    runs->stops.count = 0;
+    for (size_t i = 0; i < runs->ends.count; i++) {
+        runs->ends.items[i].sent = (struct mu_instant){0};
+    }
+}
+
+static bool
+is_own(const struct mu_core *core, const struct mu_runs *runs)
+{
+    return runs->node_id == core->node_id;
+}
+
+static void
+binding_remove(struct mu_runs *runs, uint64_t number)
+{
+    for (size_t i = runs->bindings.count; i > 0; i--) {
+        if (runs->bindings.items[i - 1].number == number) {
+            runs->bindings.items[i - 1] = runs->bindings.items[--runs->bindings.count];
+        }
+    }
+}
+
+/* ---- Stopping ------------------------------------------------------------------------- */
+
+/* Returns false if the run was told to end before. */
+static bool
+stop_record(struct mu_runs *runs, uint64_t number)
+{
+    for (size_t i = 0; i < runs->stops.count; i++) {
+        if (runs->stops.items[i] == number) {
+            return false;
+        }
+    }
+    *mu_vec_add(runs->arena, &runs->stops) = number;
+    return true;
+}
+
+static void
+run_stop(struct mu_core *core, struct mu_runs *runs, uint64_t number)
+{
+    if (!stop_record(runs, number)) {
+        return;
+    }
+    if (is_own(core, runs)) {
+        mu_core_add(core, MU_EFFECT_JOB_STOP)->job.number = number;
+    } else {
+        mu_remote_work_send(core, runs->node_id,
+                            &(struct mu_work){.type = MU_WORK_STOP, .number = number});
+    }
+}
+
+void
+mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last)
+{
+    for (size_t i = 0; i < runs->numbers.count && runs->numbers.items[i] <= last; i++) {
+        if (mu_job_table_find_run(&core->state.jobs, runs->numbers.items[i])) {
+            run_stop(core, runs, runs->numbers.items[i]);
+        }
+    }
+}
+
+/* The coordinator orders these runs to stop as well, but only after a majority has stored
+ * that order. By then the resource would be gone. */
+void
+mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resource)
+{
+    const struct mu_config *config = core->state.config;
+    const struct mu_jobs *jobs = &core->state.jobs;
+    /* A former executor might have started the runs that this one has not begun yet. */
+    size_t inherited = is_own(core, runs) ? 0 : runs->numbers.count;
+    uint32_t at = config && runs->bindings.count + inherited > 0
+                      ? mu_state_find_primitive(config, resource)
+                      : MU_CONFIG_NONE;
+
+    for (; at != MU_CONFIG_NONE; at = config->resources[at].parent) {
+        const char *id = config->resources[at].id;
+
+        for (size_t i = 0; i < runs->bindings.count; i++) {
+            const struct mu_runs_binding *binding = &runs->bindings.items[i];
+
+            if (strcmp(binding->resource, id) == 0) {
+                run_stop(core, runs, binding->number);
+            }
+        }
+        for (size_t i = 0; i < inherited; i++) {
+            const struct mu_job_run *run = mu_job_table_find_run(jobs, runs->numbers.items[i]);
+
+            if (strcmp(mu_job_table_find(jobs, run->job)->resource, id) == 0) {
+                run_stop(core, runs, run->number);
+            }
+        }
+    }
+}
+
+/* Without quorum runs end where services do: others will begin them again once this
+ * node is known to be dead, and what both write to must not suffer meanwhile. */
+bool
+mu_runs_must_stop(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    return !state->is_quorate && state->config &&
+           state->config->options.quorum_policy != MU_QUORUM_IGNORE &&
+           state->config->options.quorum_policy != MU_QUORUM_FREEZE &&
+           mu_instant_is_due(state->config->options.fencing_enabled
+                                 ? mu_view_quorum_awaited(core)
+                                 : mu_instant_after(core->membership.ring_begun, MU_VIEW_MERGE_MS),
+                             core->now);
+}
+
+/* ---- Starting ------------------------------------------------------------------------- */
+
+/* A run that is stopped in the same step never starts, and its task waits again. */
+static void
+run_begin(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *run,
+          bool is_stopping)
+{
+    const struct mu_job *job = mu_job_table_find(&core->state.jobs, run->job);
+
+    if (is_own(core, runs)) {
+        mu_core_add(core, MU_EFFECT_JOB_BEGIN)->job =
+            (struct mu_effect_job){.run = mu_arena_copy(&core->scratch, run, sizeof(*run)),
+                                   .job = job,
+                                   .number = run->number};
+    } else {
+        struct mu_work work = {.type = MU_WORK_BEGIN,
+                               .is_stopping = is_stopping && stop_record(runs, run->number)};
+
+        (void)mu_job_order_make(job, run, mu_state_find_node(&core->state, run->node_id)->name,
+                                &core->scratch, &work.order);
+        mu_remote_work_send(core, runs->node_id, &work);
+    }
+    if (is_stopping) {
+        run_stop(core, runs, run->number);
+    }
+    runs->begun = run->number;
+    mu_wave_add(&runs->wave, runs->arena, run->number, core->now);
+    binding_remove(runs, run->number);
+    if (*job->resource) {
+        struct mu_runs_binding *binding = mu_vec_add(runs->arena, &runs->bindings);
+
+        binding->number = run->number;
+        (void)mu_text_format(binding->resource, sizeof(binding->resource), "%s", job->resource);
+    }
+}
+
+/* Returns the runs that wait for a CPU or, once they have waited too long, the surplus. */
+static struct mu_job_prefetch
+prefetch_find(struct mu_core *core, struct mu_runs *runs)
+{
+    const struct mu_load *own = &core->loads.own.load;
+    const struct mu_load *load =
+        is_own(core, runs) ? own : mu_remote_loads_find(core, runs->node_id);
+    uint64_t *finished = mu_arena_new(&core->scratch, uint64_t, runs->ends.count + 1);
+    struct mu_job_prefetch_node node = {
+        .runs = runs->numbers.items,
+        .runs_count = runs->numbers.count,
+        .cpus = load ? mu_job_scene_measured_cpus(&core->state, load) : 0,
+        .started = runs->begun,
+        .finished = finished,
+        .finished_count = runs->ends.count};
+    struct mu_job_prefetch prefetch;
+
+    for (size_t i = 0; i < runs->ends.count; i++) {
+        finished[i] = runs->ends.items[i].number;
+    }
+    prefetch = mu_job_prefetch_find(&core->state.jobs, &node);
+    runs->is_prefetch_over |=
+        runs->prefetched > 0 && mu_instant_is_due(runs->prefetch_until, core->now);
+    if (runs->is_prefetch_over) {
+        return (struct mu_job_prefetch){.surplus = prefetch.surplus};
+    }
+    prefetch.surplus = 0;
+    return prefetch;
+}
+
+static bool
+is_admitted(struct mu_core *core, const struct mu_runs *runs)
+{
+    return mu_execution_may_begin(core) &&
+           (is_own(core, runs) ? mu_arming_admit(core) : mu_remote_work_admit(core, runs->node_id));
+}
+
+void
+mu_runs_start(struct mu_core *core, struct mu_runs *runs)
+{
+    const struct mu_jobs *jobs = &core->state.jobs;
+    uint64_t begun = runs->begun;
+    /* A node whose loss is about to be stored must not begin what others will. */
+    bool may_begin = runs->numbers.count > 0 &&
+                     runs->numbers.items[runs->numbers.count - 1] > begun &&
+                     !core->execution.is_fenced && core->state.is_quorate &&
+                     !mu_job_scene_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id);
+    struct mu_job_prefetch prefetch =
+        may_begin ? prefetch_find(core, runs) : (struct mu_job_prefetch){0};
+    size_t kept = 0;
+
+    runs->first_fresh = runs->first_fresh != 0 ? runs->first_fresh : jobs->next_run;
+    runs->is_waiting = false;
+    for (size_t i = 0; i < runs->numbers.count && !runs->is_waiting; i++) {
+        const struct mu_job_run *run = mu_job_table_find_run(jobs, runs->numbers.items[i]);
+        bool is_stopping = run->stop != MU_JOB_STOP_NONE;
+
+        if (run->number <= runs->begun) {
+            if (is_stopping) {
+                run_stop(core, runs, run->number);
+            }
+        } else if (may_begin && run->number != prefetch.first && is_admitted(core, runs)) {
+            run_begin(core, runs, run,
+                      is_stopping || (prefetch.surplus != 0 && run->number >= prefetch.surplus &&
+                                      run->number >= runs->first_fresh));
+        } else {
+            runs->is_waiting = true;
+        }
+    }
+    if (runs->prefetched == 0 || runs->begun != begun) {
+        runs->prefetch_until = mu_instant_after(core->now, MU_JOB_PREFETCH_MS);
+    }
+    runs->prefetched = prefetch.count;
+    /* After an idle second, the node must confirm its state before it starts anything. */
+    runs->is_prefetch_over &= runs->is_waiting;
+    for (size_t i = 0; i < runs->stops.count; i++) {
+        if (mu_job_table_find_run(jobs, runs->stops.items[i])) {
+            runs->stops.items[kept++] = runs->stops.items[i];
+        }
+    }
+    runs->stops.count = kept;
+}
+
+/* ---- Ends ----------------------------------------------------------------------------- */
+
+bool
+mu_runs_has_ended(const struct mu_runs *runs, uint64_t number)
+{
+    for (size_t i = 0; i < runs->ends.count; i++) {
+        if (runs->ends.items[i].number == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_runs_ended(struct mu_core *core, struct mu_runs *runs, const struct mu_event_job_end *end)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, runs->node_id);
+    uint32_t processors = node && node->is_remote ? node->remote.processors : core->processors;
+    struct mu_runs_end *kept;
+
+    binding_remove(runs, end->number);
+    if (mu_runs_has_ended(runs, end->number)) {
+        return;
+    }
+    /* A run that waits for a CPU joins the wave in this step. */
+    mu_wave_end(&runs->wave, end->number,
+                processors > runs->prefetched ? processors - runs->prefetched : 0, core->now);
+    kept = mu_vec_add(runs->arena, &runs->ends);
+    kept->number = end->number;
+    kept->at = core->now;
+    kept->how = end->how;
+    kept->rc = end->rc;
+    (void)mu_text_format(kept->text, sizeof(kept->text), "%s", end->text ? end->text : "");
+}
+
+static void
+end_release(struct mu_core *core, const struct mu_runs *runs, uint64_t number)
+{
+    if (is_own(core, runs)) {
+        mu_core_add(core, MU_EFFECT_JOB_TAKEN)->job.number = number;
+    } else {
+        mu_remote_work_send(core, runs->node_id,
+                            &(struct mu_work){.type = MU_WORK_TAKEN, .number = number});
+    }
+}
+
+/* Returns the cluster's time of an end that has waited to be reported; otherwise 0. */
+static int64_t
+late_time_ms(const struct mu_core *core, const struct mu_runs_end *end)
+{
+    int64_t age_ms = core->now.ms - end->at.ms;
+
+    return age_ms >= MU_RUNS_RESEND_MS ? mu_coordination_wall_ms(core) - age_ms : 0;
+}
+
+/* While the node has tasks in stock, one commit can serve several ends. */
+static bool
+may_report(const struct mu_core *core, const struct mu_runs *runs)
+{
+    return core->state.is_complete && runs->prefetched <= 1;
+}
+
+/* What the table does not know any more is over for good; but only a state that has all that
+ * was ever decided can say so. What was decided under another one may still be a proposal in
+ * this. */
+void
+mu_runs_report(struct mu_core *core, struct mu_runs *runs)
+{
+    bool is_due = mu_instant_is_due(runs->wave.due, core->now);
+    struct mu_body_jobs body = {0};
+    size_t kept = 0;
+
+    if (runs->ends.count == 0 || !may_report(core, runs)) {
+        return;
+    }
+    body.entries = mu_arena_new(&core->scratch, struct mu_job_entry,
+                                runs->ends.count < MU_RUNS_ENTRIES_MAX ? runs->ends.count
+                                                                       : MU_RUNS_ENTRIES_MAX);
+    for (size_t i = 0; i < runs->ends.count; i++) {
+        struct mu_runs_end *end = &runs->ends.items[i];
+        bool is_running = mu_job_table_find_run(&core->state.jobs, end->number) != NULL;
+
+        if (!is_running && (end->sent.ms != 0 || !core->state.proposal.is_present)) {
+            end_release(core, runs, end->number);
+            continue;
+        }
+        if (is_running && body.entries_count < MU_RUNS_ENTRIES_MAX &&
+            (end->sent.ms == 0 ? is_due : core->now.ms - end->sent.ms >= MU_RUNS_RESEND_MS)) {
+            end->sent = core->now;
+            body.entries[body.entries_count++] =
+                (struct mu_job_entry){.type = MU_JOB_ENTRY_END,
+                                      .wall_ms = late_time_ms(core, end),
+                                      .number = end->number,
+                                      .how = end->how,
+                                      .rc = end->rc,
+                                      .text = mu_arena_strdup(&core->scratch, end->text)};
+        }
+        runs->ends.items[kept++] = *end;
+    }
+    runs->ends.count = kept;
+    if (body.entries_count > 0) {
+        (void)mu_outbox_send(core, MU_MSG_JOBS, MU_LANE_RESULT,
+                             mu_body_encode(&core->scratch, mu_body_jobs, &body));
+    }
+}
+
+struct mu_instant
+mu_runs_deadline(const struct mu_core *core, const struct mu_runs *runs)
+{
+    struct mu_instant deadline = MU_INSTANT_NEVER;
+    bool is_active = core->phase == MU_CORE_ACTIVE;
+
+    for (size_t i = 0; is_active && may_report(core, runs) && i < runs->ends.count; i++) {
+        struct mu_instant sent = runs->ends.items[i].sent;
+
+        if (sent.ms != 0) { /* Else it waits for a message that is under way. */
+            deadline = mu_instant_min(deadline, mu_instant_after(sent, MU_RUNS_RESEND_MS));
+        }
+    }
+    if (!mu_instant_is_due(runs->wave.due, core->now)) {
+        deadline = mu_instant_min(deadline, runs->wave.due);
+    }
+    if (is_active && runs->prefetched > 0) {
+        deadline = mu_instant_min(deadline, runs->prefetch_until);
+    }
+    return deadline;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REMOTE_LEDGER_H
+#define MU_REMOTE_LEDGER_H
+
+/* Ledger: the runs that a remote daemon knows, and what its job runner has to do about them.
+ *
+ * The runner's records make BEGIN idempotent. The ledger adds what a takeover needs: it stops
+ * the runs that the cluster has given up, and releases those whose TAKEN was lost.
+ *
+ * Invariant: a run is in the ledger from its first mention until the cluster has its end. */
+
+#include "base/vec.h"
+#include "remote/work.h"
+
+struct mu_ledger_run {
+    uint64_t number;
+    bool has_ended;
+};
+
+/* Starts zeroed, but for 'arena'. */
+struct mu_ledger {
+    struct mu_arena *arena;
+    MU_VEC(struct mu_ledger_run) runs;
+};
+
+/* A call of the job runner. */
+struct mu_ledger_action {
+    enum { MU_LEDGER_BEGIN, MU_LEDGER_STOP, MU_LEDGER_RELEASE } type;
+    uint64_t number;
+};
+
+struct mu_ledger_actions {
+    MU_VEC(struct mu_ledger_action) list;
+};
+
+/* Takes a message of the executor; BEGIN refers to its order. The result is on 'scratch'. */
+struct mu_ledger_actions mu_ledger_receive(struct mu_ledger *ledger, const struct mu_work *work,
+                                           struct mu_arena *scratch);
+
+/* Takes the end of a run from the runner, and returns the message for the executor. */
+struct mu_work mu_ledger_end(struct mu_ledger *ledger, uint64_t number,
+                             const struct mu_job_result *result);
+
+/* Tells whether a run might be active. */
+bool mu_ledger_is_busy(const struct mu_ledger *ledger);
+
+#endif /* MU_REMOTE_LEDGER_H */

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The lease of a remote node, and its watchdog.
+ *
+ * A lease runs from the moment at which this daemon sent the BEAT that the grant names, so no
+ * delay on the link can prolong it. The node reports terms only once it is armed. */
+
+#include "base/text.h"
+#include "remote/remote_private.h"
+
+static const int64_t FEED_MS = 1000;
+static const int64_t OPEN_AGAIN_MS = 10000;
+
+static bool
+is_armed(const struct mu_remote *remote)
+{
+    return remote->lease.memory.terms.lease_ms > 0;
+}
+
+static void
+remember(struct mu_remote *remote)
+{
+    mu_remote_add(remote, MU_REMOTE_EFFECT_REMEMBER)->memory = remote->lease.memory;
+}
+
+static void
+reset(struct mu_remote *remote, const char *cause)
+{
+    mu_remote_trace(remote, MU_TRACE_ERROR, "self-fencing: %s; resetting this node", cause);
+    mu_remote_add(remote, MU_REMOTE_EFFECT_RESET)->text = cause;
+    remote->has_ended = true;
+}
+
+static void
+watchdog_open(struct mu_remote *remote, int64_t timeout_ms, bool is_running)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+
+    lease->is_opening = true;
+    lease->is_running = is_running;
+    mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_OPEN)->watchdog =
+        (struct mu_remote_watchdog){.timeout_ms = timeout_ms, .is_running = is_running};
+}
+
+static void
+disarm(struct mu_remote *remote)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+
+    if (is_armed(remote)) {
+        lease->memory = (struct mu_remote_memory){.is_holding = lease->memory.is_holding};
+        remember(remote);
+        remote->holder.beat_due = remote->now;
+    }
+    if (lease->is_open || lease->is_opening) {
+        (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_CLOSE);
+    }
+    lease->is_open = lease->is_opening = lease->is_running = false;
+}
+
+void
+mu_remote_lease_boot(struct mu_remote *remote, const struct mu_remote_memory *memory)
+{
+    if (!memory || !memory->is_holding) {
+        return;
+    }
+    remote->lease.memory = *memory;
+    /* Opening the device feeds it, so an ended lease comes first. */
+    mu_remote_lease_expire(remote);
+    if (is_armed(remote) && !remote->has_ended) {
+        watchdog_open(remote, memory->terms.watchdog_ms, true);
+    }
+}
+
+void
+mu_remote_lease_beat(struct mu_remote *remote)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+
+    lease->beats[++lease->beats_count % MU_REMOTE_BEATS_MAX] = remote->now;
+    remote->holder.beat_due = mu_instant_after(remote->now, MU_LINK_BEAT_MS);
+    mu_remote_send(remote,
+                   &(struct mu_link_frame){.type = MU_LINK_BEAT,
+                                           .beat = {.number = lease->beats_count,
+                                                    .terms = lease->memory.terms,
+                                                    .is_empty = !lease->memory.is_holding,
+                                                    .received_count = remote->holder.beats_count,
+                                                    .fault = lease->fault}});
+}
+
+static void
+holding_set(struct mu_remote *remote, bool is_holding)
+{
+    if (remote->lease.memory.is_holding != is_holding) {
+        remote->lease.memory.is_holding = is_holding;
+        remember(remote);
+        if (is_armed(remote)) {
+            remote->holder.beat_due = remote->now;
+        }
+    }
+}
+
+void
+mu_remote_lease_hold(struct mu_remote *remote)
+{
+    holding_set(remote, true);
+    mu_remote_lease_consider(remote);
+}
+
+static void
+extend(struct mu_remote *remote, const struct mu_link_beat *grant)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+    int64_t end_ms = lease->beats[grant->number % MU_REMOTE_BEATS_MAX].ms + grant->terms.lease_ms;
+    const struct mu_link_terms terms = {.lease_ms = grant->terms.lease_ms,
+                                        .watchdog_ms = lease->timeout_ms};
+
+    /* A node with work is not armed by a grant that is half used up already. */
+    if (end_ms < lease->memory.lease_end_ms ||
+        (!is_armed(remote) && end_ms - remote->now.ms < terms.lease_ms / 2)) {
+        return;
+    }
+    if (!is_armed(remote)) {
+        mu_remote_trace(remote, MU_TRACE_INFO,
+                        "self-fencing is armed: lease %lld s, watchdog timeout %lld s",
+                        (long long)(terms.lease_ms / 1000), (long long)(terms.watchdog_ms / 1000));
+    }
+    if (!mu_link_terms_equal(terms, lease->memory.terms)) {
+        remote->holder.beat_due = remote->now;
+    }
+    lease->memory.terms = terms;
+    lease->memory.lease_end_ms = end_ms;
+    remember(remote);
+}
+
+void
+mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat *beat)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+
+    if (!beat->is_empty) {
+        mu_remote_lease_hold(remote);
+    } else if (!lease->is_jobs_busy && !mu_remote_operations_are_busy(remote)) {
+        holding_set(remote, false);
+    }
+    if (beat->number == 0 || beat->number > lease->beats_count ||
+        lease->beats_count - beat->number >= MU_REMOTE_BEATS_MAX) {
+        return;
+    }
+    if (beat->terms.lease_ms == 0) {
+        lease->fault[0] = '\0';
+        disarm(remote);
+    } else if (lease->is_open) {
+        extend(remote, beat); /* Another timeout takes effect when the node is next armed. */
+    } else if (!lease->is_opening && mu_instant_is_due(lease->open_due, remote->now)) {
+        watchdog_open(remote, beat->terms.watchdog_ms, false);
+    }
+}
+
+void
+mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchdog *event)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+    const char *fault = event->fault;
+
+    if (!lease->is_opening && !lease->is_open) {
+        return;
+    }
+    if (!fault && event->timeout_ms <= 0) {
+        fault = "the watchdog reports no timeout; use another watchdog device";
+    }
+    if (!fault) {
+        lease->is_opening = false;
+        lease->is_open = true;
+        lease->timeout_ms = event->timeout_ms;
+        lease->feed_due = remote->now;
+        lease->fault[0] = '\0';
+        remote->holder.beat_due = remote->now;
+        return;
+    }
+    if (strcmp(lease->fault, fault) != 0) {
+        mu_remote_trace(remote, MU_TRACE_ERROR, "cannot arm self-fencing: %s", fault);
+    }
+    (void)mu_text_format(lease->fault, sizeof(lease->fault), "%s", fault);
+    lease->open_due = mu_instant_after(remote->now, OPEN_AGAIN_MS);
+    if (is_armed(remote) && lease->memory.is_holding) {
+        /* The cluster relies on a reset that nothing would enforce if this daemon hung. */
+        reset(remote, "the watchdog has failed while the node runs resources");
+        return;
+    }
+    if (is_armed(remote)) {
+        mu_remote_hang_up(remote); /* No work that relies on the terms may arrive any more. */
+    }
+    disarm(remote);
+    remote->holder.beat_due = remote->now;
+}
+
+void
+mu_remote_lease_expire(struct mu_remote *remote)
+{
+    const struct mu_remote_memory *memory = &remote->lease.memory;
+
+    if (!is_armed(remote) || remote->now.ms < memory->lease_end_ms) {
+        return;
+    }
+    if (memory->is_holding) {
+        reset(remote, "no cluster node with quorum has renewed the lease of this remote node");
+        return;
+    }
+    /* The cluster might count the node as fenced now, so work that is delayed on the link must
+     * not start. */
+    mu_remote_hang_up(remote);
+    disarm(remote);
+}
+
+void
+mu_remote_lease_consider(struct mu_remote *remote)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+    bool must_run = is_armed(remote) && lease->memory.is_holding;
+
+    if (!lease->is_open) {
+        return;
+    }
+    if (must_run && (!lease->is_running || mu_instant_is_due(lease->feed_due, remote->now))) {
+        (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_FEED);
+        lease->feed_due = mu_instant_after(
+            remote->now, lease->timeout_ms / 4 < FEED_MS ? lease->timeout_ms / 4 + 1 : FEED_MS);
+    } else if (!must_run && lease->is_running) {
+        (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_STOP);
+    }
+    lease->is_running = must_run;
+}
+
+void
+mu_remote_lease_leave(struct mu_remote *remote)
+{
+    if (!is_armed(remote) || !remote->lease.memory.is_holding) {
+        disarm(remote);
+    }
+}
+
+struct mu_instant
+mu_remote_lease_deadline(const struct mu_remote *remote)
+{
+    const struct mu_remote_lease *lease = &remote->lease;
+    struct mu_instant end = {.ms = lease->memory.lease_end_ms};
+
+    if (!is_armed(remote)) {
+        return MU_INSTANT_NEVER;
+    }
+    return lease->is_open && lease->is_running ? mu_instant_min(end, lease->feed_due) : end;
+}

@@ -1,0 +1,670 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/apply_link.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "model/params.h"
+#include "replica/fence.h"
+#include "replica/runner.h"
+#include "replica/safety.h"
+
+static const int64_t RETRY_SOON_MS = 1000;
+static const int64_t RETRY_MISBEHAVED_MS = 5000;
+/* An executor gives an attempt up after 3 s. One that has not even said so hangs. */
+static const int64_t ATTEMPT_MS_MAX = 8000;
+/* How long a node without a link waits for a plan that would connect it. */
+static const int64_t ABANDONED_MS = 30000;
+/* A longer step of cluster time means that the coordinator was held up, not the others. */
+static const int64_t STEP_MS_MAX = 2000;
+
+enum { SILENCES_MAX = 2, DOUBLINGS_MAX = 4 };
+
+static void
+change_report(struct mu_apply *apply, uint32_t node_id)
+{
+    mu_apply_add(apply, MU_OUTCOME_LINK)->node_id = node_id;
+}
+
+static bool
+is_guest(const struct mu_state_node *node)
+{
+    return node->remote.kind != MU_REMOTE_KIND_REMOTE;
+}
+
+/* Records that the connection of 'node' was found stopped on a voter. */
+static void
+stopped_write(struct mu_state *state, uint32_t voter_id, const struct mu_state_node *node)
+{
+    struct mu_state_history *row;
+
+    (void)mu_state_forget(state,
+                          &(struct mu_state_filter){.node_id = voter_id, .resource = node->name});
+    if (!mu_remotes_find_config(state, node)) {
+        return;
+    }
+    row = mu_state_put_history(
+        state, &(struct mu_state_history){
+                   .node_id = voter_id,
+                   .op = {.resource = node->name, .name = "monitor"},
+                   .agent = {.class_name = "ocf", .provider = "pacemaker", .type = "remote"}});
+    row->agent_class = MU_AGENT_OCF;
+    row->call_id = state->next_call_id++;
+    row->rc = row->expected_rc = MU_RC_NOT_RUNNING;
+    row->status = MU_OP_STATUS_DONE;
+    row->changed_ms = state->wall_ms;
+}
+
+static void
+op_cancel(struct mu_apply *apply, const struct mu_pending_op *pending)
+{
+    mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = pending->op_id;
+    change_report(apply, pending->remote_id);
+    mu_state_remove_pending_op(apply->state, pending->op_id);
+    mu_apply_touch(apply);
+}
+
+/* Cancels the operations of connections on a voter: of one node, or with 0 of all. */
+static void
+ops_cancel(struct mu_apply *apply, uint32_t voter_id, uint32_t remote_id)
+{
+    const struct mu_state *state = apply->state;
+
+    for (uint32_t i = state->pending_ops_count; i-- > 0;) {
+        const struct mu_pending_op *pending = &state->pending_ops[i];
+
+        if (pending->node_id == voter_id && pending->remote_id != 0 &&
+            (remote_id == 0 || pending->remote_id == remote_id)) {
+            op_cancel(apply, pending);
+        }
+    }
+}
+
+static void
+link_end(struct mu_apply *apply, struct mu_state_node *node)
+{
+    node->executor_id = 0;
+    node->remote.failed_ms = apply->state->time_ms;
+    node->remote.lost_position = apply->state->position;
+    node->remote.lease_end_ms = 0;
+    /* A daemon that still wants to leave asks again on its next link. */
+    (void)mu_state_set_attribute(apply->state, node, "shutdown", NULL);
+    change_report(apply, node->id);
+}
+
+/* Without its source, the second half of a live migration is a start. The scheduler would
+ * otherwise see no connection, and stop what runs on the node. */
+static void
+migration_convert(struct mu_state *state, const struct mu_state_node *node)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        struct mu_pending_op *pending = &state->pending_ops[i];
+
+        if (pending->remote_id == node->id && pending->task == MU_TASK_MIGRATE_FROM) {
+            pending->task = MU_TASK_START;
+            pending->op.name = "start";
+            pending->migrate_source = pending->migrate_target = "";
+        }
+    }
+}
+
+static bool
+is_stopping(const struct mu_state *state, const struct mu_state_node *node)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *pending = &state->pending_ops[i];
+
+        if (pending->remote_id == node->id && pending->task == MU_TASK_STOP) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
+{
+    struct mu_state *state = apply->state;
+
+    if (node->executor_id == 0) {
+        return;
+    }
+    if (is_stopping(state, node)) {
+        mu_apply_remote_doubt_lease(apply, node);
+    }
+    ops_cancel(apply, node->executor_id, node->id);
+    migration_convert(state, node);
+    stopped_write(state, node->executor_id, node);
+    /* The source of a live migration still has it on record. */
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        const struct mu_state_history *row =
+            mu_evidence_find_last(state, state->members[i].node_id, node->name);
+
+        if (row && mu_evidence_hold(state, row) == MU_HOLD_YES) {
+            stopped_write(state, row->node_id, node);
+        }
+    }
+    link_end(apply, node);
+    mu_apply_touch(apply);
+}
+
+/* Decides what a node is whose link has just ended. */
+static void
+loss_settle(struct mu_apply *apply, struct mu_state_node *node, const char *why)
+{
+    if (mu_remotes_is_empty(apply->state, node)) {
+        mu_apply_remote_down(apply, node, why);
+    } else {
+        mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE, why);
+    }
+}
+
+void
+mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
+                   const struct mu_link_loss *loss)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_remote *remote = &node->remote;
+    bool was_brief = state->time_ms - remote->failed_ms < RETRY_SOON_MS;
+
+    remote->avoid_id = node->executor_id;
+    mu_apply_link_cut(apply, node);
+    remote->cause = loss->cause;
+    remote->failure = mu_state_text(state, loss->reason);
+    remote->silences = loss->cause == MU_LINK_CAUSE_SILENT;
+    remote->attempts = 0;
+    /* Another partition might have taken the node. */
+    node->is_unheard = loss->is_unheard || !mu_remotes_is_decisive(state);
+    if (node->is_unheard) {
+        mu_apply_remote_doubt_lease(apply, node);
+    }
+    loss_settle(apply, node,
+                mu_text_make(apply->scratch, "its connection was lost: %s", loss->reason));
+    remote->retry_ms = loss->cause == MU_LINK_CAUSE_MISBEHAVED
+                           ? state->time_ms + RETRY_MISBEHAVED_MS
+                       : loss->cause == MU_LINK_CAUSE_CLOSED && was_brief
+                           ? state->time_ms + RETRY_SOON_MS
+                           : 0;
+}
+
+void
+mu_apply_link_dismiss(struct mu_apply *apply, const struct mu_state_node *voter,
+                      const struct mu_link_loss *loss)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
+        if (state->nodes[i].executor_id == voter->id) {
+            mu_apply_link_lose(apply, &state->nodes[i], loss);
+        }
+    }
+    ops_cancel(apply, voter->id, 0);
+}
+
+/* Attempts on nodes that are off fall on the same moments, so that they share a plan. */
+static int64_t
+retry_time_ms(const struct mu_state *state, const struct mu_state_node *node)
+{
+    uint32_t attempts = node->remote.attempts;
+    int64_t interval_ms = mu_remotes_reconnect_ms(state, node);
+
+    if (node->state == MU_NODE_STATE_UNKNOWN ||
+        (node->state == MU_NODE_STATE_LOST_GRACE && !mu_state_is_left_alone(node))) {
+        return attempts > 1 ? state->time_ms + RETRY_SOON_MS : 0;
+    }
+    if (interval_ms > 0) {
+        return state->time_ms + interval_ms;
+    }
+    return attempts <= DOUBLINGS_MAX
+               ? state->time_ms + (RETRY_SOON_MS << (attempts > 0 ? attempts - 1 : 0))
+               : (state->time_ms / MU_REMOTES_RETRY_MS + 1) * MU_REMOTES_RETRY_MS;
+}
+
+static void
+give_up(struct mu_apply *apply, struct mu_state_node *node, const char *why)
+{
+    const struct mu_config *config = apply->state->config;
+    /* Without fencing an unclean remote node holds nothing up, and is shown as what it is. */
+    bool is_trusted = config && (!config->options.startup_fencing ||
+                                 (!config->options.fencing_enabled && is_guest(node)));
+
+    if (mu_remotes_was_down(node) || (node->state == MU_NODE_STATE_UNKNOWN && is_trusted)) {
+        mu_apply_remote_down(apply, node, why);
+        mu_apply_touch(apply);
+        return;
+    }
+    mu_apply_node_lost(apply, node);
+    mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN, why);
+}
+
+static bool
+is_awaited(const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_UNKNOWN ||
+           (node->state == MU_NODE_STATE_LOST_GRACE && !mu_state_is_left_alone(node));
+}
+
+/* The link has stayed on the source of a live migration. */
+static void
+migration_undo(struct mu_state *state, const struct mu_state_node *node)
+{
+    struct mu_state_history *row = mu_state_get_history(
+        state, &(struct mu_state_history){.node_id = node->executor_id, .op.resource = node->name});
+
+    if (row && strcmp(row->op.name, "migrate_to") == 0) {
+        row->op.name = "start";
+        row->migrate_source = row->migrate_target = "";
+    }
+}
+
+/* Ends an attempt without a link. 'cause' NONE says nothing about the node. */
+static void
+attempt_end(struct mu_apply *apply, struct mu_state_node *node,
+            const struct mu_pending_op *pending, const struct mu_link_loss *loss)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_remote *remote = &node->remote;
+    bool is_news = strcmp(remote->failure, loss->reason) != 0;
+
+    mu_apply_trace(apply, is_news ? MU_TRACE_WARNING : MU_TRACE_DEBUG, MU_TOPIC_VIEW,
+                   &(struct mu_trace){.node = node->name},
+                   "node \"%s\" cannot connect to remote node \"%s\": %s",
+                   mu_apply_node_name(apply, pending->node_id), node->name, loss->reason);
+    remote->avoid_id = pending->node_id;
+    stopped_write(state, pending->node_id, node);
+    op_cancel(apply, pending);
+    if (node->executor_id != 0) {
+        migration_undo(state, node);
+        remote->retry_ms = state->time_ms + RETRY_MISBEHAVED_MS;
+        return;
+    }
+    remote->failure = is_news ? mu_state_text(state, loss->reason) : remote->failure;
+    remote->cause = loss->cause != MU_LINK_CAUSE_NONE ? loss->cause : MU_LINK_CAUSE_EXECUTOR;
+    remote->attempts++;
+    if (mu_remotes_was_down(node) && loss->cause != MU_LINK_CAUSE_NONE) {
+        give_up(apply, node, "it is still unreachable");
+    }
+    if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE && mu_remotes_is_decisive(state)) {
+        remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
+        /* The daemon of a bundle node is the container's first process: it never restarts. */
+        if (remote->silences >= SILENCES_MAX ||
+            (remote->kind == MU_REMOTE_KIND_BUNDLE && remote->attempts > 2 &&
+             remote->silences == 0 && node->state == MU_NODE_STATE_LOST_GRACE) ||
+            (remote->attempts > 1 && state->time_ms - remote->failed_ms >= MU_STATE_GRACE_MS)) {
+            give_up(apply, node,
+                    mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));
+        }
+    }
+    remote->retry_ms = retry_time_ms(state, node);
+}
+
+/* Returns why 'node' must not be connected now, or null. */
+static const char *
+admission_check(struct mu_apply *apply, struct mu_state_node *node, bool is_new_boot)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
+
+    if (fence && !is_new_boot &&
+        (node->remote.is_condemned || !mu_fence_is_cancellable(state, fence, apply->scratch))) {
+        return "the node is being fenced";
+    }
+    mu_fence_end(apply, node->id, is_new_boot,
+                 is_new_boot ? "the node has rejoined after a reboot"
+                             : "the node rejoined before it was fenced");
+    return mu_fence_late_ms(state, node->id) > 0 ? "an earlier fencing might still take effect"
+                                                 : NULL;
+}
+
+/* Tells whether the daemon has done nothing that the state lacks. */
+static bool
+is_continuation(const struct mu_state_node *node, const struct mu_body_link *up)
+{
+    const struct mu_state_link *known = &node->remote.link;
+
+    return node->state != MU_NODE_STATE_UNCLEAN && node->state != MU_NODE_STATE_UNKNOWN &&
+           up->incarnation == node->incarnation && up->sequence <= node->remote.released &&
+           (up->previous.epoch != known->epoch ? up->previous.epoch < known->epoch
+                                               : up->previous.op_id <= known->op_id);
+}
+
+/* Makes the record fit the daemon that has answered, and returns how. */
+static const char *
+record_adjust(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up,
+              bool is_new_boot)
+{
+    struct mu_state *state = apply->state;
+
+    if (is_new_boot) {
+        mu_apply_node_forget(apply, node);
+        node->attributes_count = 0;
+        node->remote.lease_wait_ms = 0;
+        return "it has connected after a boot";
+    }
+    if (node->state == MU_NODE_STATE_DOWN) {
+        return "it has connected";
+    }
+    if (is_continuation(node, up)) {
+        mu_runner_resume(state, node);
+        return "its connection is restored";
+    }
+    mu_apply_link_cut(apply, node);
+    mu_apply_node_lost(apply, node);
+    mu_apply_node_reset(apply, node);
+    node->remote.is_unprobed = true;
+    return "it has connected, and its resources will be probed";
+}
+
+static void
+link_begin(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_remote *remote = &node->remote;
+
+    node->executor_id = apply->sender_id;
+    node->incarnation = up->incarnation;
+    node->boot_id = mu_state_text(state, up->boot_id);
+    node->has_run = true;
+    node->was_fenced = false;
+    *remote = (struct mu_state_remote){
+        .kind = remote->kind,
+        .link = up->link,
+        .released = up->sequence > remote->released ? up->sequence : remote->released,
+        .processors = up->processors,
+        .version = mu_state_text(state, up->version),
+        .failure = "",
+        .failed_ms = state->time_ms,
+        .is_unprobed = remote->is_unprobed,
+        .kept_serial = remote->kept_serial,
+        .lease_wait_ms = remote->lease_wait_ms,
+        .first_op_id = remote->first_op_id};
+    if (node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNKNOWN) {
+        node->joined_view = state->view;
+        remote->kept_serial = ++state->kept_serial;
+    }
+    mu_apply_remote_arm(apply, node, up->watchdog_ms);
+    change_report(apply, node->id);
+}
+
+/* The network is back, and the other nodes have not been tried since. Each must fail anew
+ * before it is fenced. */
+static void
+pause_end(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (!mu_remotes_is_unreachable(node) || mu_state_find_fence(state, node->id)) {
+            continue;
+        }
+        node->remote.silences = node->remote.attempts = 0;
+        node->remote.failed_ms = state->time_ms;
+        node->remote.retry_ms = 0;
+        if (node->state == MU_NODE_STATE_UNCLEAN) {
+            node->incarnation = 0; /* Its pending operations were given up: it is probed. */
+            mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
+                                "the fencing pause is over, and it is tried again");
+        }
+    }
+}
+
+static void
+up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_pending_op *pending = mu_state_find_pending_op(state, up->link.op_id);
+    bool is_new_boot = *node->boot_id && strcmp(node->boot_id, up->boot_id) != 0;
+    bool was_paused =
+        mu_remotes_is_unreachable(node) && mu_remotes_count_unreachable(state).is_paused;
+    const char *why;
+
+    if (!pending || pending->remote_id != node->id || pending->node_id != apply->sender_id ||
+        pending->link_epoch == 0 || pending->link_epoch != up->link.epoch ||
+        mu_remotes_has_link(node, up->link) || up->sequence > INT64_MAX) {
+        return;
+    }
+    if (pending->task == MU_TASK_START && node->executor_id != 0 &&
+        node->executor_id != apply->sender_id) {
+        stopped_write(state, node->executor_id, node);
+    }
+    why = admission_check(apply, node, is_new_boot);
+    pending = mu_state_find_pending_op(state, up->link.op_id);
+    if (why && pending) {
+        attempt_end(apply, node, pending, &(struct mu_link_loss){.reason = why});
+    }
+    if (why || !pending) {
+        return;
+    }
+    if (node->executor_id == apply->sender_id) {
+        node->executor_id = 0; /* Ending the former link would cancel this attempt. */
+    }
+    why = record_adjust(apply, node, up, is_new_boot);
+    link_begin(apply, node, up);
+    if (node->state != MU_NODE_STATE_LEAVING || !mu_state_get_attribute(node, "shutdown")) {
+        mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE, why);
+    }
+    if (was_paused && !mu_remotes_count_unreachable(state).is_paused) {
+        pause_end(apply);
+    }
+    if (node->remote.is_unprobed) {
+        mu_apply_touch(apply);
+    }
+}
+
+static void
+entry_apply(struct mu_apply *apply, const struct mu_body_link *entry)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_node *node = mu_state_get_node(state, entry->node_id);
+
+    if (node && node->is_remote && entry->news == MU_LINK_NEWS_UP) {
+        up_apply(apply, node, entry);
+        return;
+    }
+    if (!node || node->executor_id != apply->sender_id || !mu_remotes_has_link(node, entry->link)) {
+        return;
+    }
+    if (entry->news == MU_LINK_NEWS_DOWN) {
+        mu_apply_link_lose(apply, node,
+                           &(struct mu_link_loss){.cause = entry->cause, .reason = entry->reason});
+    } else if (entry->news == MU_LINK_NEWS_ARMED) {
+        mu_apply_remote_arm(apply, node, entry->watchdog_ms);
+    } else if (node->state == MU_NODE_STATE_ACTIVE) {
+        (void)mu_state_set_attribute(
+            state, node, "shutdown",
+            mu_text_make(apply->scratch, "%lld", (long long)(state->wall_ms / 1000)));
+        mu_apply_node_state(apply, node, MU_NODE_STATE_LEAVING, "shutdown was requested");
+    }
+}
+
+void
+mu_apply_links(struct mu_apply *apply, const struct mu_body_links *body)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_member *member = mu_state_get_member(state, apply->sender_id);
+
+    if (!member || member->incarnation != apply->sender_incarnation ||
+        mu_state_level(state) < MU_FEATURE_REMOTE) {
+        return;
+    }
+    member->links_due_ms = state->time_ms + MU_REMOTES_HANG_MS;
+    for (uint32_t i = 0; i < body->entries_count; i++) {
+        entry_apply(apply, &body->entries[i]);
+    }
+}
+
+void
+mu_apply_link_release(struct mu_state *state, struct mu_pending_op *pending)
+{
+    struct mu_state_node *node = mu_state_get_node(state, pending->node_id);
+
+    if (node && node->is_remote) {
+        pending->sequence = ++node->remote.released;
+        mu_state_index_pending_op(state, pending);
+    } else if (mu_remotes_is_connection(state, &pending->agent)) {
+        pending->remote_id = mu_state_remote_id(pending->op.resource);
+        if (pending->task == MU_TASK_START || pending->task == MU_TASK_MIGRATE_FROM) {
+            pending->link_epoch = state->epoch;
+        }
+    }
+}
+
+/* The plan expects this, and goes on if the node is empty. */
+static void
+stop_apply(struct mu_apply *apply, struct mu_state_node *node)
+{
+    struct mu_state *state = apply->state;
+    bool was_leaving = node->state == MU_NODE_STATE_LEAVING;
+
+    link_end(apply, node);
+    node->is_unheard = !mu_remotes_is_decisive(state) && !mu_remotes_is_empty(state, node);
+    loss_settle(apply, node, was_leaving ? "it has shut down" : "its connection was stopped");
+    node->remote.retry_ms = was_leaving ? state->time_ms + 2 * RETRY_SOON_MS : 0;
+    if (node->state == MU_NODE_STATE_LOST_GRACE && mu_safety_is_left_alone(state, node)) {
+        node->grace_until_ms = INT64_MAX;
+        node->remote.watchdog_ms = node->remote.lease_wait_ms = 0; /* It does not reset itself. */
+    } else if (node->state == MU_NODE_STATE_LOST_GRACE && !was_leaving) {
+        /* It is connected again to be emptied, which might fail each time. */
+        node->remote.retry_ms = state->time_ms + RETRY_MISBEHAVED_MS;
+    }
+    if (was_leaving) {
+        mu_apply_touch(apply);
+    }
+}
+
+bool
+mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending,
+                     const struct mu_op_result *result)
+{
+    struct mu_state_node *node = mu_state_get_node(apply->state, pending->remote_id);
+    bool is_success = result->end == MU_OP_END_EXITED && result->rc == MU_RC_OK;
+    const struct mu_link_loss loss = {
+        .cause = result->end == MU_OP_END_TIMEOUT ? MU_LINK_CAUSE_SILENT : MU_LINK_CAUSE_CLOSED,
+        .reason = result->reason && *result->reason ? result->reason : "no reason was given"};
+
+    if (!node || !node->is_remote) {
+        return false;
+    }
+    if (pending->task == MU_TASK_STOP && node->executor_id == pending->node_id) {
+        stop_apply(apply, node);
+    }
+    if (pending->link_epoch == 0) {
+        return false;
+    }
+    if (mu_remotes_has_link(node, (struct mu_state_link){pending->link_epoch, pending->op_id})) {
+        if (!is_success) {
+            mu_apply_link_lose(apply, node, &loss);
+        }
+        return !is_success;
+    }
+    if (is_guest(node) && node->state == MU_NODE_STATE_DOWN && !is_success) {
+        /* Its daemon has not come up: that is a failure, which recovers the container. */
+        node->remote.cause = loss.cause;
+        node->remote.failure = mu_state_text(apply->state, loss.reason);
+        return false;
+    }
+    attempt_end(apply, node, pending, &loss);
+    return true;
+}
+
+static void
+members_tick(struct mu_apply *apply, int64_t skipped_ms)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        struct mu_state_member *member = &state->members[i];
+        const struct mu_state_node *voter = mu_state_find_node(state, member->node_id);
+        bool has_links = false;
+
+        member->links_due_ms += member->links_due_ms != 0 ? skipped_ms : 0;
+        if (!voter || member->links_due_ms == 0 || member->links_due_ms > state->time_ms) {
+            continue;
+        }
+        member->links_due_ms = 0;
+        for (uint32_t k = 0; k < state->nodes_count; k++) {
+            has_links |= state->nodes[k].executor_id == voter->id;
+        }
+        if (has_links) {
+            mu_apply_link_dismiss(
+                apply, voter,
+                &(struct mu_link_loss){
+                    .cause = MU_LINK_CAUSE_EXECUTOR,
+                    .reason = mu_text_make(apply->scratch, "musterd on node \"%s\" hangs",
+                                           voter->name)});
+        }
+    }
+}
+
+static void
+attempts_tick(struct mu_apply *apply, int64_t skipped_ms)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = state->pending_ops_count; i-- > 0;) {
+        struct mu_pending_op *pending = &state->pending_ops[i];
+        struct mu_state_node *node =
+            pending->link_epoch != 0 ? mu_state_get_node(state, pending->remote_id) : NULL;
+
+        if (!node || (is_guest(node) && node->state != MU_NODE_STATE_LOST_GRACE) ||
+            node->executor_id == pending->node_id) {
+            continue;
+        }
+        pending->deadline_ms += skipped_ms;
+        if (mu_runner_age_ms(state, pending) >= ATTEMPT_MS_MAX) {
+            attempt_end(apply, node, pending,
+                        &(struct mu_link_loss){.reason = "the member reported no result"});
+        }
+    }
+}
+
+/* No plan starts the connection: it is removed, or ordered after something that cannot start. */
+static bool
+is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return state->time_ms - node->remote.failed_ms >= ABANDONED_MS &&
+           node->remote.retry_ms == 0 && mu_safety_is_managed(state, node->name) &&
+           !mu_runner_may_plan(state, node->name, MU_TASK_START);
+}
+
+void
+mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
+{
+    struct mu_state *state = apply->state;
+    int64_t skipped_ms = elapsed_ms > STEP_MS_MAX ? elapsed_ms - STEP_MS_MAX : 0;
+    bool is_decisive = mu_remotes_is_decisive(state);
+    bool is_retry_due = false;
+
+    members_tick(apply, skipped_ms);
+    attempts_tick(apply, skipped_ms);
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (!node->is_remote) {
+            continue;
+        }
+        if (mu_state_is_left_alone(node) && !mu_safety_is_left_alone(state, node)) {
+            node->grace_until_ms = 0;
+            node->remote.failed_ms = state->time_ms;
+            is_retry_due = true;
+        } else if (is_awaited(node)) {
+            node->remote.failed_ms += is_decisive ? skipped_ms : elapsed_ms;
+            if (mu_remotes_was_down(node) &&
+                !mu_runner_may_plan(state, node->name, MU_TASK_START)) {
+                mu_apply_remote_down(apply, node, "its connection is not started");
+                is_retry_due = true;
+            } else if (is_decisive && is_abandoned(state, node)) {
+                give_up(apply, node, "no member can run its connection");
+            }
+        }
+        if (node->remote.retry_ms != 0 && node->remote.retry_ms <= state->time_ms) {
+            node->remote.retry_ms = 0;
+            is_retry_due = true;
+        }
+    }
+    if (is_retry_due) {
+        mu_apply_touch(apply);
+    }
+}

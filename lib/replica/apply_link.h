@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_APPLY_LINK_H
+#define MU_REPLICA_APPLY_LINK_H
+
+/* Apply link: changes the rows of remote, guest and bundle nodes.
+ *
+ * A link that ends is no failure of the connection resource: it is recorded as stopped, and
+ * the next plan starts it again. Only attempts that fail make its node unclean.
+ *
+ * Invariants: a connection is recorded as active only where its link stands or has just moved
+ * from. Nothing is released for a node without a link. A node is DOWN only if its record is
+ * complete and empty, or by proof. */
+
+#include "replica/apply.h"
+#include "replica/remotes.h"
+#include "replica/removed.h"
+
+struct mu_link_loss {
+    enum mu_link_cause cause; /* NONE: the connection was stopped. */
+    const char *reason;
+    bool is_unheard; /* The executor might have released more than the state has. */
+};
+
+/* Links (apply_link.c). */
+
+void mu_apply_links(struct mu_apply *apply, const struct mu_body_links *body);
+
+/* Completes a pending operation that was just released. */
+void mu_apply_link_release(struct mu_state *state, struct mu_pending_op *pending);
+
+/* Takes the result of an operation of a connection, before it is recorded. Returns true if
+ * that has ended the operation, and nothing is left to record. */
+bool mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending,
+                          const struct mu_op_result *result);
+
+/* Ends the link of the connected 'node'. */
+void mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
+                        const struct mu_link_loss *loss);
+
+/* As above, but leaves the state of the node to the caller, and accepts any remote node. */
+void mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node);
+
+/* Ends the links and the attempts of a voter that can no longer be relied on. */
+void mu_apply_link_dismiss(struct mu_apply *apply, const struct mu_state_node *voter,
+                           const struct mu_link_loss *loss);
+
+/* Cluster time has moved by 'elapsed_ms'. */
+void mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms);
+
+/* Rows (apply_remote.c). */
+
+/* Adds and removes rows to match a new configuration. 'former' has the primitives of the one
+ * before. With 'was_interrupted', a member that has left might have acted on it already. */
+void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
+                            bool was_interrupted);
+
+/* Follows a view that was applied to a state of 'epoch_before'. */
+void mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view,
+                          uint64_t epoch_before, bool was_quorate);
+
+/* An executor might have told 'node', unknown to the state, not to reset itself: if it had a
+ * reason to, the lease of the node is no proof any more. */
+void mu_apply_remote_doubt_lease(struct mu_apply *apply, struct mu_state_node *node);
+
+/* A probe has found 'resource' stopped: if that is a container, its guest can be down. */
+void mu_apply_remote_probed(struct mu_apply *apply, const char *resource);
+
+/* Follows a TICK that has moved cluster time by 'elapsed_ms'. */
+void mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick,
+                          int64_t elapsed_ms);
+
+/* A plan was installed: a node for which it has no probe has a complete record. */
+void mu_apply_remote_plan(struct mu_apply *apply);
+
+/* Records that the remote 'node' runs nothing, without a new plan unless one is needed. */
+void mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const char *why);
+
+/* The history of 'node', which can be a voter, is about to be discarded because it runs
+ * nothing: so do its guests. */
+void mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node);
+
+/* A stop of 'resource' has succeeded: if that is a container, its guest can be down. */
+void mu_apply_remote_stopped(struct mu_apply *apply, const char *resource);
+
+/* Records the report of a connected node about its watchdog, and its terms. */
+void mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t watchdog_ms);
+
+#endif /* MU_REPLICA_APPLY_LINK_H */

@@ -1,0 +1,529 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The rows of remote nodes: when they come and go, when a guest is proven down, and when a
+ * lease has run out. */
+
+#include <string.h>
+
+#include "model/lease.h"
+#include "model/names.h"
+#include "replica/apply_link.h"
+#include "replica/fence.h"
+#include "replica/removed.h"
+#include "replica/runner.h"
+#include "replica/safety.h"
+
+/* For clocks that run at different rates, and for the last LINKS of a former ring. */
+static const int64_t LEASE_MARGIN_MS = 5000;
+static const int64_t WATCHDOG_MS_MAX = 3600000;
+static const int64_t AFTER_FENCING_MS = 1000;
+
+void
+mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const char *why)
+{
+    const struct mu_trace about = {.node = node->name};
+
+    if (mu_state_next_pending_op(apply->state, node, NULL)) {
+        mu_apply_touch(apply); /* The plan would wait for their results. */
+    }
+    mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, &about, "node \"%s\" is down: %s",
+                   node->name, why);
+    mu_apply_node_forget(apply, node);
+    node->state = MU_NODE_STATE_DOWN;
+    node->since_ms = apply->state->wall_ms;
+    node->grace_until_ms = 0;
+    node->has_run = false;
+}
+
+static void
+guest_down(struct mu_apply *apply, struct mu_state_node *guest, const char *why)
+{
+    mu_apply_remote_down(apply, guest, why);
+    guest->attributes_count = 0;
+    guest->remote.retry_ms = 0;
+    mu_fence_end(apply, guest->id, true, why);
+}
+
+void
+mu_apply_remote_stopped(struct mu_apply *apply, const char *resource)
+{
+    struct mu_state *state = apply->state;
+    uint32_t index = mu_state_find_primitive(state->config, resource);
+    uint32_t entry = index != MU_CONFIG_NONE ? state->config->resources[index].guest_node : index;
+
+    if (state->remotes_count == 0 || (index != MU_CONFIG_NONE && entry == MU_CONFIG_NONE)) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+        const char *container =
+            node->state != MU_NODE_STATE_DOWN ? mu_remotes_find_container(state, node) : NULL;
+
+        if (container && strcmp(container, resource) == 0 &&
+            !mu_safety_may_run(state, container, node)) {
+            guest_down(apply, node, "its container has stopped");
+        }
+    }
+}
+
+/* The plan would start the container next, and its guest would then stay unknown until it has
+ * booted. The next plan tells whether probes are left. */
+void
+mu_apply_remote_probed(struct mu_apply *apply, const char *resource)
+{
+    const struct mu_state *state = apply->state;
+    uint32_t index = state->remotes_count > 0 ? mu_state_find_primitive(state->config, resource)
+                                              : MU_CONFIG_NONE;
+    uint32_t entry = index != MU_CONFIG_NONE ? state->config->resources[index].guest_node : index;
+    const struct mu_state_node *guest =
+        entry != MU_CONFIG_NONE
+            ? mu_state_find_node(state, mu_state_remote_id(state->config->nodes[entry].name))
+            : NULL;
+
+    if (guest && guest->state == MU_NODE_STATE_UNKNOWN &&
+        !mu_safety_may_run(state, resource, NULL)) {
+        mu_apply_touch(apply);
+    }
+}
+
+/* The plan is dropped only at the end, because it tells about the probes of all containers. */
+static void
+guests_settle(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    bool is_any = false;
+
+    for (uint32_t i = 0; state->is_quorate && i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+        const char *container = node->executor_id == 0 && node->state != MU_NODE_STATE_DOWN
+                                    ? mu_remotes_find_container(state, node)
+                                    : NULL;
+
+        if (container && !mu_runner_may_plan(state, container, MU_TASK_MONITOR) &&
+            !mu_safety_may_run(state, container, node)) {
+            guest_down(apply, node, "its container does not run");
+            is_any = true;
+        }
+    }
+    if (is_any) {
+        mu_apply_touch(apply);
+    }
+}
+
+void
+mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node)
+{
+    struct mu_state *state = apply->state;
+    bool may_host = node->remote.kind == MU_REMOTE_KIND_NONE ||
+                    node->remote.kind == MU_REMOTE_KIND_REMOTE;
+
+    for (uint32_t i = 0; may_host && state->remotes_count > 0 && i < state->nodes_count; i++) {
+        struct mu_state_node *guest = &state->nodes[i];
+        const char *container =
+            guest->state != MU_NODE_STATE_DOWN ? mu_remotes_find_container(state, guest) : NULL;
+        const struct mu_state_history *last =
+            container ? mu_evidence_find_last(state, node->id, container) : NULL;
+
+        if (last && mu_evidence_hold(state, last) == MU_HOLD_YES &&
+            !mu_safety_may_run(state, container, node)) {
+            guest_down(apply, guest, "its host is down");
+        }
+    }
+    if (node->is_remote) {
+        int64_t interval_ms = mu_remotes_reconnect_ms(state, node);
+
+        mu_apply_link_cut(apply, node);
+        if (node->state == MU_NODE_STATE_UNCLEAN) {
+            node->remote.retry_ms =
+                state->time_ms + (interval_ms > 0 ? interval_ms : AFTER_FENCING_MS);
+            node->remote.attempts = 0;
+        }
+        node->is_unheard = false;
+        node->remote.is_unprobed = node->remote.is_condemned = node->remote.is_released = false;
+    }
+}
+
+/* The members survive a network outage, during which no lease is granted. */
+static int64_t
+lease_wanted_ms(struct mu_apply *apply, const struct mu_state_node *node,
+                const struct mu_lease_policy *policy)
+{
+    const struct mu_state *state = apply->state;
+    struct mu_params_context context = {
+        .config = state->config, .resource = MU_CONFIG_NONE, .now_ms = state->wall_ms};
+
+    /* In maintenance the members may be stopped while the resources run on. */
+    if (!policy->is_on || node->remote.kind != MU_REMOTE_KIND_REMOTE ||
+        !mu_safety_is_managed(state, node->name) ||
+        mu_safety_is_said_of(state, node, "maintenance")) {
+        return 0;
+    }
+    context.node = mu_state_node_status(state, node->id, apply->scratch);
+    return mu_lease_covers(apply->scratch, &context) ? MU_REMOTES_LEASE_MS_MIN + policy->outage_ms
+                                                     : 0;
+}
+
+/* A lease that was granted under other terms might still run, so the wait never shrinks. The
+ * watchdog counts twice: it is fed once more when its daemon dies. */
+static void
+terms_set(struct mu_apply *apply, struct mu_state_node *node, const struct mu_lease_policy *policy)
+{
+    struct mu_state_remote *remote = &node->remote;
+    int64_t lease_ms = lease_wanted_ms(apply, node, policy);
+    int64_t wait_ms = lease_ms + 2 * remote->watchdog_ms + LEASE_MARGIN_MS;
+
+    if (lease_ms != remote->lease_ms) {
+        mu_apply_add(apply, MU_OUTCOME_LINK)->node_id = node->id;
+    }
+    remote->lease_ms = lease_ms;
+    if (lease_ms == 0 || remote->watchdog_ms == 0) {
+        remote->watchdog_ms = remote->lease_wait_ms = 0;
+    } else if (wait_ms > remote->lease_wait_ms) {
+        remote->lease_wait_ms = wait_ms;
+    }
+}
+
+static struct mu_lease_policy
+policy_read(const struct mu_apply *apply)
+{
+    const struct mu_state *state = apply->state;
+
+    return state->config ? mu_lease_read_policy(apply->scratch, state->config, state->wall_ms)
+                         : (struct mu_lease_policy){0};
+}
+
+static void
+container_note(struct mu_state *state, struct mu_state_node *node)
+{
+    const char *container = mu_remotes_find_container(state, node);
+
+    if (container) {
+        (void)mu_state_set_attribute(state, node, MU_REMOTES_CONTAINER, container);
+    }
+}
+
+void
+mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t watchdog_ms)
+{
+    const struct mu_lease_policy policy = policy_read(apply);
+
+    node->remote.watchdog_ms = watchdog_ms > 0 && watchdog_ms <= WATCHDOG_MS_MAX ? watchdog_ms : 0;
+    terms_set(apply, node, &policy);
+    container_note(apply->state, node);
+}
+
+void
+mu_apply_remote_doubt_lease(struct mu_apply *apply, struct mu_state_node *node)
+{
+    struct mu_lease_policy policy;
+
+    if (node->remote.lease_wait_ms == 0) {
+        return;
+    }
+    policy = policy_read(apply);
+    if (lease_wanted_ms(apply, node, &policy) == 0 ||
+        mu_remotes_has_unmanaged(apply->state, node)) {
+        node->remote.watchdog_ms = node->remote.lease_wait_ms = node->remote.lease_end_ms = 0;
+    }
+}
+
+/* Nothing is known of what the node has done. */
+static void
+doubt(struct mu_state *state, struct mu_state_node *node)
+{
+    container_note(state, node);
+    node->state = MU_NODE_STATE_UNKNOWN;
+    node->since_ms = state->wall_ms;
+    node->was_fenced = false;
+    node->has_run = true;
+    node->remote.is_unprobed = true;
+    node->remote.failed_ms = state->time_ms;
+    node->remote.silences = node->remote.attempts = 0;
+    node->remote.retry_ms = 0;
+}
+
+static bool
+is_obsolete(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->is_remote &&
+           (mu_state_level(state) < MU_FEATURE_REMOTE ||
+            (node->state == MU_NODE_STATE_DOWN && !mu_remotes_find_config(state, node)));
+}
+
+static void
+rows_remove(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = state->nodes_count; i-- > 0;) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (!is_obsolete(state, node)) {
+            continue;
+        }
+        mu_apply_touch(apply);
+        mu_fence_end(apply, node->id, false, "the node was removed");
+        mu_apply_node_forget(apply, node);
+        (void)mu_state_end_locks(state, node->id, NULL);
+        mu_apply_add(apply, MU_OUTCOME_LINK)->node_id = node->id;
+        state->nodes_count--;
+        state->remotes_count--;
+        memmove(node, node + 1, (state->nodes_count - i) * sizeof(*node));
+    }
+}
+
+/* Which of the nodes that get a row might be running resources already. */
+enum suspects {
+    SUSPECTS_NONE,
+    SUSPECTS_ENABLED, /* A connection that is disabled was stopped after its node was empty. */
+    SUSPECTS_ALL,
+};
+
+static bool
+is_disabled(const struct mu_state *state, const struct mu_config_node *entry)
+{
+    const struct mu_params_context context = {
+        .config = state->config, .resource = entry->connection, .now_ms = state->wall_ms};
+    const char *text = mu_params_meta(&context, "target-role", NULL);
+    enum mu_role role;
+
+    return entry->remote_kind == MU_REMOTE_KIND_REMOTE && text &&
+           mu_names_parse_role(text, &role) && role == MU_ROLE_STOPPED;
+}
+
+static void
+rows_sync(struct mu_apply *apply, enum suspects suspects)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config = state->config;
+    struct mu_lease_policy policy;
+
+    rows_remove(apply);
+    for (uint32_t i = 0; config && i < config->nodes_count; i++) {
+        const struct mu_config_node *entry = &config->nodes[i];
+        struct mu_state_node *node;
+
+        if (entry->kind != MU_NODE_REMOTE || entry->connection == MU_CONFIG_NONE ||
+            mu_state_level(state) < MU_FEATURE_REMOTE) {
+            continue;
+        }
+        node = mu_state_get_node(state, mu_state_remote_id(entry->name));
+        if (node && node->is_remote && strcmp(node->name, entry->name) == 0) {
+            node->remote.kind = entry->remote_kind;
+            node->remote.retry_ms = 0; /* Its address might have been corrected. */
+        } else if (!node && state->nodes_count < MU_NODES_COUNT_MAX &&
+                   !mu_state_find_node_by_name(state, entry->name)) {
+            mu_apply_touch(apply);
+            node = mu_state_add_remote(state, entry->name, entry->remote_kind);
+            if (suspects == SUSPECTS_ALL ||
+                (suspects == SUSPECTS_ENABLED && !is_disabled(state, entry))) {
+                doubt(state, node);
+            }
+        }
+    }
+    policy = state->remotes_count > 0 ? policy_read(apply) : (struct mu_lease_policy){0};
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].executor_id != 0) {
+            terms_set(apply, &state->nodes[i], &policy);
+        }
+    }
+}
+
+static bool
+is_service(const struct mu_config_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class != MU_AGENT_FENCE &&
+           resource->remote_node == MU_CONFIG_NONE;
+}
+
+static bool
+has_new_service(const struct mu_config *config, const struct mu_removed *former)
+{
+    uint32_t all = 0;
+    uint32_t known = 0;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        all += is_service(&config->resources[i]);
+    }
+    for (uint32_t i = 0; i < former->count; i++) {
+        uint32_t index = mu_config_find_resource(config, former->items[i].resource);
+
+        known += index != MU_CONFIG_NONE && is_service(&config->resources[index]);
+    }
+    return all > known;
+}
+
+/* Nodes that arrive together with resources can be those of an earlier cluster, and still run
+ * them: startup-fencing applies. A node that is added by itself is new, as a new voter is. */
+void
+mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
+                       bool was_interrupted)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config = state->config;
+    bool is_loaded = config->options.fencing_enabled && config->options.startup_fencing &&
+                     has_new_service(config, former);
+
+    rows_sync(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
+    for (uint32_t i = 0; was_interrupted && i < state->nodes_count; i++) {
+        if (state->nodes[i].executor_id == 0) {
+            mu_apply_remote_doubt_lease(apply, &state->nodes[i]);
+        }
+    }
+}
+
+/* A node whose connection was removed before it was empty might still run anything. If the log
+ * of revisions no longer tells its kind, it needs the proof that a remote node needs. */
+static void
+removed_restore(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config = NULL;
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, apply->scratch->size_max);
+    for (uint32_t i = 0; i < state->removed_count && state->nodes_count < MU_NODES_COUNT_MAX; i++) {
+        const char *name = state->removed[i].resource;
+        const struct mu_config_node *entry;
+        struct mu_state_node *node;
+
+        if (!mu_removed_is_connection(state, &state->removed[i]) ||
+            mu_state_find_node(state, mu_state_remote_id(name)) ||
+            mu_state_find_node_by_name(state, name)) {
+            continue;
+        }
+        if (mu_state_find_primitive(config, name) == MU_CONFIG_NONE) {
+            mu_arena_reset(&arena);
+            config = mu_removed_read_config(&arena, state, name);
+        }
+        entry = config ? mu_config_find_node(config, name) : NULL;
+        node = mu_state_add_remote(state, name, MU_REMOTE_KIND_REMOTE);
+        if (entry && entry->connection != MU_CONFIG_NONE && entry->container != MU_CONFIG_NONE) {
+            node->remote.kind = entry->remote_kind;
+            (void)mu_state_set_attribute(state, node, MU_REMOTES_CONTAINER,
+                                         config->resources[entry->container].id);
+        }
+        doubt(state, node);
+        mu_apply_touch(apply);
+    }
+    mu_arena_done(&arena);
+}
+
+/* A joiner of release 0.2 has not received these. */
+static void
+level_settle(struct mu_state *state)
+{
+    state->kept_serial = 0;
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        state->members[i].kept_serial = 0;
+        state->members[i].links_due_ms = 0;
+    }
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        state->pending_ops[i].remote_id = 0;
+        state->pending_ops[i].link_epoch = 0;
+    }
+}
+
+void
+mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, uint64_t epoch_before,
+                     bool was_quorate)
+{
+    struct mu_state *state = apply->state;
+    /* Others have had quorum without this state, and their own is gone. */
+    bool has_missed = !view->is_cold && view->epoch > mu_state_epoch_after(epoch_before);
+    /* Others can have had quorum too if none of them is here to tell. */
+    bool may_have_missed = !view->is_cold && state->is_quorate &&
+                           (!was_quorate || view->was_away) &&
+                           state->members_count < mu_state_majority(state);
+    bool is_decisive = mu_remotes_is_decisive(state);
+    bool is_doubtful = has_missed || may_have_missed || view->was_away || !is_decisive;
+
+    for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (node->executor_id != 0 && (has_missed || view->was_away)) {
+            mu_apply_link_lose(apply, node,
+                               &(struct mu_link_loss){.cause = MU_LINK_CAUSE_EXECUTOR,
+                                                      .reason = "the members were disconnected",
+                                                      .is_unheard = true});
+        }
+        if (!node->is_remote || node->executor_id != 0 || !is_doubtful) {
+            continue;
+        }
+        if ((node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node)) &&
+            (has_missed || may_have_missed)) {
+            doubt(state, node);
+            node->has_run = has_missed || !is_decisive; /* See mu_remotes_was_down(). */
+        }
+        mu_apply_remote_doubt_lease(apply, node);
+        node->is_unheard |= node->state != MU_NODE_STATE_DOWN;
+        node->remote.lost_position = state->position;
+        node->remote.lease_end_ms = 0;
+    }
+    rows_sync(apply, view->is_cold ? SUSPECTS_ALL : SUSPECTS_NONE);
+    if (view->is_cold) {
+        removed_restore(apply);
+    }
+    if (mu_state_level(state) < MU_FEATURE_REMOTE) {
+        level_settle(state);
+    }
+}
+
+/* Cluster time is never faster than real time, but a TICK can be old when it is applied. So
+ * the wait starts at a time that was read after the last possible grant. */
+static void
+lease_tick(const struct mu_state *state, struct mu_state_node *node, uint64_t position)
+{
+    struct mu_state_remote *remote = &node->remote;
+
+    if (!mu_remotes_is_lease_open(node)) {
+        return;
+    }
+    if (!mu_remotes_is_decisive(state)) {
+        remote->lost_position = state->position;
+    } else if (position != 0 && position >= remote->lost_position) {
+        remote->lease_end_ms = state->time_ms + remote->lease_wait_ms;
+    }
+}
+
+void
+mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick, int64_t elapsed_ms)
+{
+    struct mu_state *state = apply->state;
+
+    if (state->remotes_count == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        lease_tick(state, &state->nodes[i], tick->position);
+    }
+    guests_settle(apply);
+    mu_apply_link_tick(apply, elapsed_ms);
+    rows_remove(apply);
+}
+
+void
+mu_apply_remote_plan(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    bool *has_probe;
+
+    if (state->remotes_count == 0) {
+        return;
+    }
+    has_probe = mu_arena_new(apply->scratch, bool, state->nodes_count);
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+        const struct mu_state_node *node =
+            action->task == MU_TASK_MONITOR && action->op.interval_ms == 0
+                ? mu_state_find_node(state, action->node_id)
+                : NULL;
+
+        if (node) {
+            has_probe[node - state->nodes] = true;
+        }
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        state->nodes[i].remote.is_unprobed &= state->nodes[i].executor_id == 0 || has_probe[i];
+    }
+    guests_settle(apply);
+}

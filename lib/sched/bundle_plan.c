@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sched/bundle_plan.h"
+
+#include "sched/action.h"
+#include "sched/bundle.h"
+#include "sched/change.h"
+#include "sched/clone.h"
+#include "sched/colocate.h"
+#include "sched/failure.h"
+#include "sched/instance.h"
+#include "sched/order.h"
+#include "sched/place.h"
+#include "sched/score.h"
+
+/* A container on a remote node is reached from the member that reaches that node. */
+static void
+connection_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
+{
+    uint32_t host = replica->container->assigned;
+
+    if (host != MU_STATE_NONE && sched->nodes[host].connection) {
+        mu_colocate_add(sched, &(struct mu_colocation){
+                                   .id = replica->container->bundle->id,
+                                   .dependent = replica->connection,
+                                   .primary = sched->nodes[host].connection,
+                                   .score = MU_SCORE_INFINITY,
+                                   .has_influence = true,
+                               });
+    }
+    (void)mu_place_assign(sched, replica->connection, MU_STATE_NONE, true);
+    if (mu_bundle_needs_host(replica->connection)) {
+        mu_change_check_placed(sched, replica->connection);
+    }
+}
+
+/* Only its own failures keep an instance from its node: where it runs is its container's
+ * business. */
+static void
+instance_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
+{
+    struct mu_sched_resource *instance = replica->instance;
+    struct mu_plan_reason own = {.kind = MU_REASON_REPLICA,
+                                 .is_instead = true,
+                                 .other = replica->container->bundle->index};
+
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        if (i != replica->node && instance->scores[i] != MU_SCORE_ABSENT) {
+            mu_score_set(sched, instance, i, -MU_SCORE_INFINITY, &own);
+        }
+    }
+    if (replica->node != MU_STATE_NONE &&
+        !mu_failure_is_too_often(sched, instance, replica->node)) {
+        mu_score_set(sched, instance, replica->node, MU_SCORE_INFINITY, &own);
+    }
+    instance->parent->is_assigning = true;
+    (void)mu_place_assign(sched, instance, replica->node, true);
+    instance->parent->is_assigning = false;
+}
+
+/* All instances have their nodes: this chooses their roles. */
+static void
+contents_assign(struct mu_sched *sched, struct mu_sched_resource *bundle)
+{
+    struct mu_sched_resource *contents = bundle->contents;
+
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_sched_replica *replica = sched->nodes[i].replica;
+
+        if (contents->scores[i] != MU_SCORE_ABSENT) {
+            contents->scores[i] =
+                replica && replica->container->bundle == bundle ? 0 : -MU_SCORE_INFINITY;
+        }
+    }
+    (void)mu_clone_assign(sched, contents, true);
+}
+
+void
+mu_bundle_plan_assign(struct mu_sched *sched, struct mu_sched_resource *bundle)
+{
+    if (!bundle->is_unassigned || bundle->is_assigning) {
+        return;
+    }
+    bundle->is_assigning = true;
+    mu_clone_assign_instances(sched, bundle);
+    mu_instance_sort_by_number(bundle);
+    for (uint32_t i = 0; i < bundle->children_count; i++) {
+        const struct mu_sched_replica *replica = &bundle->replicas[i];
+
+        if (replica->address) {
+            (void)mu_place_assign(sched, replica->address, MU_STATE_NONE, true);
+        }
+        if (replica->connection) {
+            connection_assign(sched, replica);
+        }
+        if (replica->instance) {
+            instance_assign(sched, replica);
+        }
+    }
+    if (bundle->contents) {
+        contents_assign(sched, bundle);
+    }
+    bundle->is_unassigned = false;
+    bundle->is_assigning = false;
+}
+
+/* Until its container runs, nobody knows where to look for the other end of a connection. */
+static void
+connection_probes_order(struct mu_sched *sched, const struct mu_sched_replica *replica)
+{
+    for (struct mu_sched_action *probe = replica->connection->probes; probe; probe = probe->next) {
+        mu_order_add(sched, &(struct mu_ordering){
+                                .first_resource = replica->container,
+                                .first_key = mu_key(MU_VERB_START),
+                                .then = probe,
+                                .flags = MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_UNLESS_STOPPING,
+                            });
+    }
+}
+
+/* With one replica per host, a container starts only where no other turns out to run: they would
+ * share their ports. A stop or restart also waits for the probes on other nodes. */
+static void
+container_probes_order(struct mu_sched *sched, struct mu_sched_resource *container)
+{
+    const struct mu_sched_resource *bundle = container->bundle;
+    struct mu_sched_action *start = mu_action_find(container, mu_key(MU_VERB_START), MU_STATE_NONE);
+
+    if (!start && container->running_on.count == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < bundle->children_count; i++) {
+        for (struct mu_sched_action *probe = bundle->children[i]->probes;
+             probe && bundle->children[i] != container; probe = probe->next) {
+            if (!start) {
+                mu_order_add(sched, &(struct mu_ordering){.first = probe,
+                                                          .then_resource = container,
+                                                          .then_key = mu_key(MU_VERB_START),
+                                                          .flags = MU_ORDER_ORDERED});
+            } else if (probe->node == start->node || container->running_on.count > 0) {
+                (void)mu_order_edge(sched, probe, start, MU_ORDER_ORDERED | MU_ORDER_SAME_NODE);
+            }
+        }
+    }
+}
+
+void
+mu_bundle_plan_act(struct mu_sched *sched, struct mu_sched_resource *bundle)
+{
+    mu_clone_act(sched, bundle);
+    if (bundle->contents && bundle->contents->traits->is_promotable) {
+        (void)mu_action_get_pseudo(sched, bundle, mu_key(MU_VERB_PROMOTE), false);
+        mu_action_get_pseudo(sched, bundle, mu_key(MU_VERB_PROMOTED), false)->priority =
+            MU_SCORE_INFINITY;
+        (void)mu_action_get_pseudo(sched, bundle, mu_key(MU_VERB_DEMOTE), false);
+        mu_action_get_pseudo(sched, bundle, mu_key(MU_VERB_DEMOTED), false)->priority =
+            MU_SCORE_INFINITY;
+    }
+    for (uint32_t i = 0; i < bundle->children_count; i++) {
+        if (bundle->replicas[i].connection) {
+            connection_probes_order(sched, &bundle->replicas[i]);
+        }
+        if (bundle->traits->clone_node_max == 1) {
+            container_probes_order(sched, bundle->children[i]);
+        }
+    }
+}

@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sched/remote.h"
+
+#include "sched/action.h"
+#include "sched/bundle.h"
+#include "sched/node_state.h"
+
+static void
+container_link(struct mu_sched *sched, struct mu_sched_resource *resource,
+               struct mu_sched_resource *container)
+{
+    if (container && container != resource && container->kind == MU_RESOURCE_PRIMITIVE) {
+        resource->container = container;
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
+        *mu_vec_add(sched->arena, &container->launched) = resource;
+    }
+}
+
+static void
+node_link(struct mu_sched *sched, struct mu_sched_resource *connection)
+{
+    uint32_t index = mu_state_find_node(sched, connection->id);
+    struct mu_sched_node *node = index == MU_STATE_NONE ? NULL : &sched->nodes[index];
+
+    if (!node || !node->is_remote) {
+        return;
+    }
+    connection->remote_node = index;
+    node->connection = connection;
+    node->is_guest = connection->container != NULL;
+    if (node->is_guest) {
+        connection->container->guest_node = index;
+    } else if (!node->is_live) {
+        node->is_unseen = true;
+        if (sched->is_fencing_enabled && sched->options->startup_fencing) {
+            node->is_unclean = true;
+            node->unclean_kind = MU_UNCLEAN_UNSEEN;
+        }
+    }
+}
+
+void
+mu_remote_link(struct mu_sched *sched)
+{
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        struct mu_sched_resource *resource = sched->resources.items[i];
+        const struct mu_config_resource *config = &sched->config->resources[resource->config];
+
+        if (config->container != MU_CONFIG_NONE && resource->kind == MU_RESOURCE_PRIMITIVE) {
+            container_link(sched, resource, sched->by_config[config->container]);
+        }
+        if (config->remote_node != MU_CONFIG_NONE) {
+            node_link(sched, resource);
+        }
+    }
+}
+
+void
+mu_remote_link_removed(struct mu_sched *sched, struct mu_sched_resource *resource,
+                       const struct mu_status_resource *known)
+{
+    resource->former_container = known->container;
+    if (resource->is_connection) {
+        node_link(sched, resource);
+        if (!known->container) {
+            resource->former_container = mu_bundle_former_container(sched, known->id);
+        }
+    }
+    if (resource->remote_node != MU_STATE_NONE) {
+        sched->nodes[resource->remote_node].is_shutting_down = true;
+    }
+}
+
+bool
+mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    const struct mu_sched_resource *connection = node->connection;
+
+    if (!connection) {
+        return false;
+    }
+    if (node->is_guest) {
+        return connection->role == MU_ROLE_STARTED &&
+               connection->container->role == MU_ROLE_STARTED;
+    }
+    return connection->role == MU_ROLE_STARTED || sched->options->shutdown_lock;
+}
+
+/* Returns the one node that 'resource' is active on, if that is to be fenced; or null. */
+static const struct mu_sched_node *
+unclean_host(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    const struct mu_sched_node *host =
+        resource->running_on.count == 1 ? &sched->nodes[resource->running_on.items[0]] : NULL;
+
+    return host && host->is_unclean ? host : NULL;
+}
+
+static void
+derived_judge(struct mu_sched *sched, struct mu_sched_node *node)
+{
+    const struct mu_sched_resource *connection = node->connection;
+    const struct mu_sched_resource *container = connection->container;
+    const struct mu_sched_node *host = unclean_host(sched, connection);
+
+    node->is_online = false;
+    if (container && container->is_failed) {
+        node->needs_reset = true;
+        return;
+    }
+    if (connection->is_failed) {
+        return;
+    }
+    if (connection->role == MU_ROLE_STOPPED || (container && container->role == MU_ROLE_STOPPED)) {
+        node->needs_reset = false;
+    } else if (container && host && !host->is_online) {
+        node->needs_reset = true;
+    } else {
+        node->is_online = connection->role == MU_ROLE_STARTED;
+    }
+}
+
+static void
+hold(struct mu_sched_node *node)
+{
+    node->is_online = true;
+    node->is_held = true;
+    node->is_pending = true;
+    node->is_standby = true;
+}
+
+/* Tells whether the planner may do something about a node that is unreachable. */
+static bool
+may_recover(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    if (node->connection && node->connection->container) {
+        return node->connection->container->is_managed;
+    }
+    return !sched->status->is_remote_fencing_paused &&
+           (!node->connection || node->connection->is_managed);
+}
+
+static void
+stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
+{
+    const struct mu_sched_resource *container =
+        node->connection ? node->connection->container : NULL;
+    enum mu_remote_state state = node->status->remote_state;
+
+    node->is_online = node->is_pending = false;
+    if (state == MU_REMOTE_STATE_DOWN) {
+        return;
+    }
+    if (container && container->is_managed &&
+        (container->is_failed || unclean_host(sched, container))) {
+        node->needs_reset = true;
+    } else if (state == MU_REMOTE_STATE_UNCLEAN && may_recover(sched, node)) {
+        mu_node_state_set_unreachable(sched, node->index);
+    } else if (state == MU_REMOTE_STATE_ONLINE) {
+        node->is_online = true;
+    } else {
+        hold(node);
+    }
+    if (!container && mu_node_state_is_to_end(sched, node->index)) {
+        node->is_held = false;
+        mu_node_state_set_requested(sched, node->index);
+    }
+}
+
+static void
+online_judge(struct mu_sched *sched, struct mu_sched_node *node)
+{
+    const struct mu_sched_resource *connection = node->connection;
+
+    node->is_judged = true;
+    if (node->is_live) {
+        stated_judge(sched, node);
+    } else if (connection) {
+        derived_judge(sched, node);
+    }
+    if (connection && connection->role == MU_ROLE_STARTED &&
+        connection->next_role == MU_ROLE_STOPPED) {
+        node->is_shutting_down = true;
+    }
+}
+
+void
+mu_remote_presume(struct mu_sched *sched)
+{
+    for (uint32_t i = 0; sched->has_remote && i < sched->nodes_count; i++) {
+        struct mu_sched_node *node = &sched->nodes[i];
+
+        if (node->is_live && node->status->remote_state != MU_REMOTE_STATE_DOWN) {
+            node->is_online = true;
+            node->is_pending = node->status->remote_state != MU_REMOTE_STATE_ONLINE;
+        }
+    }
+}
+
+void
+mu_remote_judge(struct mu_sched *sched, struct mu_sched_node *node)
+{
+    bool is_leaving = node->is_shutting_down;
+
+    mu_node_state_read_flags(sched, node);
+    node->is_shutting_down |= is_leaving;
+    online_judge(sched, node);
+    if (!node->is_live && !node->needs_reset) {
+        node->is_unclean = false;
+        node->is_unseen = false;
+    }
+    if (node->connection && !node->connection->is_managed) {
+        node->is_in_maintenance = true;
+    }
+}
+
+void
+mu_remote_reset(struct mu_sched *sched, struct mu_sched_resource *connection)
+{
+    if (sched->is_fencing_enabled && !sched->nodes[connection->remote_node].status->is_fenced) {
+        mu_node_state_set_unreachable(sched, connection->remote_node);
+    }
+    if (connection->traits->reconnect_ms > 0) {
+        connection->next_role = MU_ROLE_STOPPED;
+    }
+}
+
+/* What has left the configuration is still stopped before what it is in. */
+static void
+former_containers_link(struct mu_sched *sched)
+{
+    for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
+        struct mu_sched_resource *resource = sched->resources.items[i];
+        uint32_t found = mu_index_find(&sched->by_id, resource->former_container);
+
+        if (found == MU_INDEX_NONE) {
+            continue;
+        }
+        container_link(sched, resource, sched->resources.items[found]);
+        if (resource->container && resource->remote_node != MU_STATE_NONE) {
+            resource->container->guest_node = resource->remote_node;
+            sched->nodes[resource->remote_node].is_guest = true;
+        }
+    }
+}
+
+/* The lease of a node ends without a connection, and what runs there goes unwatched: so it is
+ * restored even while nothing is managed. */
+static void
+live_conclude(struct mu_sched_node *node)
+{
+    struct mu_sched_resource *connection = node->connection;
+
+    if (connection->running_on.count == 0 && !connection->is_managed && !connection->is_blocked &&
+        !connection->is_removed && node->status->remote_state != MU_REMOTE_STATE_DOWN) {
+        connection->is_managed = true;
+        connection->is_in_maintenance = false;
+        connection->is_restored = true;
+    }
+}
+
+static void
+node_conclude(struct mu_sched *sched, struct mu_sched_node *node)
+{
+    struct mu_sched_resource *connection = node->connection;
+
+    /* What runs on a node that is leaving and out of reach can be stopped only by reaching it. */
+    if (connection && node->is_shutting_down && !(node->is_held && !connection->is_removed)) {
+        connection->next_role = MU_ROLE_STOPPED;
+    }
+    if (!node->is_judged) {
+        online_judge(sched, node);
+    }
+    if (connection && node->is_live) {
+        live_conclude(node);
+    }
+    node->was_online = node->is_online;
+    node->was_unclean = node->is_unclean;
+    node->was_shutting_down = node->is_shutting_down;
+}
+
+void
+mu_remote_conclude(struct mu_sched *sched)
+{
+    former_containers_link(sched);
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        struct mu_sched_resource *container = sched->resources.items[i];
+
+        if (container->must_restart && container->running_on.count > 0) {
+            (void)mu_action_of(sched, container, MU_VERB_STOP,
+                               mu_state_current_node(sched, container), true);
+        }
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        if (sched->nodes[i].is_remote && !sched->status->is_without_remote) {
+            node_conclude(sched, &sched->nodes[i]);
+        }
+    }
+}

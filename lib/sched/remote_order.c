@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sched/remote_order.h"
+
+#include "sched/action.h"
+#include "sched/node_state.h"
+#include "sched/order.h"
+
+enum reach {
+    REACH_ALIVE,
+    REACH_RESTING, /* Its host is lost, or it is migrating: it will be up again. */
+    REACH_UNKNOWN, /* It is not up, and may come up. */
+    REACH_STOPPED, /* It stops in order, or has. */
+    REACH_FAILED,  /* It cannot come up anywhere. */
+};
+
+static enum reach
+reach_of(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    const struct mu_sched_resource *connection = node->connection;
+    uint32_t host = mu_state_current_node(sched, connection);
+    bool is_stopping = connection->next_role == MU_ROLE_STOPPED;
+
+    if (is_stopping || connection->assigned == MU_STATE_NONE) {
+        if (node->is_live) {
+            return REACH_STOPPED;
+        }
+        if (host != MU_STATE_NONE && sched->nodes[host].is_unclean) {
+            return REACH_FAILED;
+        }
+        if (!connection->is_failed) {
+            return REACH_STOPPED;
+        }
+        return is_stopping && connection->traits->reconnect_ms > 0 && node->status->is_fenced &&
+                       !mu_node_state_asks_to_leave(node)
+                   ? REACH_UNKNOWN
+                   : REACH_FAILED;
+    }
+    if (host == MU_STATE_NONE) {
+        return REACH_UNKNOWN;
+    }
+    return !mu_state_is_well(&sched->nodes[host]) ||
+                   (connection->running_on.count > 1 &&
+                    connection->migrate_target != MU_STATE_NONE)
+               ? REACH_RESTING
+               : REACH_ALIVE;
+}
+
+bool
+mu_remote_order_is_failed(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return node->connection && !node->is_guest && reach_of(sched, node) == REACH_FAILED;
+}
+
+static void
+after_start(struct mu_sched *sched, struct mu_sched_resource *resource,
+            struct mu_sched_action *action, uint32_t flags)
+{
+    mu_order_add(sched, &(struct mu_ordering){.first_resource = resource,
+                                              .first_key = mu_key(MU_VERB_START),
+                                              .then = action,
+                                              .flags = MU_ORDER_UNRUNNABLE_BLOCKS | flags});
+}
+
+static void
+before_stop(struct mu_sched *sched, struct mu_sched_action *action,
+            struct mu_sched_resource *resource, uint32_t flags)
+{
+    mu_order_add(sched, &(struct mu_ordering){.first = action,
+                                              .then_resource = resource,
+                                              .then_key = mu_key(MU_VERB_STOP),
+                                              .flags = flags});
+}
+
+/* Both halves of a live migration need the connection that a stop would use. */
+static enum mu_verb
+verb_of(const struct mu_sched_action *action)
+{
+    return action->verb == MU_VERB_MIGRATE_TO || action->verb == MU_VERB_MIGRATE_FROM
+               ? MU_VERB_STOP
+               : action->verb;
+}
+
+/* Pacemaker's monitors end with the connection; those of a live cluster go on. */
+static uint32_t
+recurring_flags(const struct mu_sched_node *node)
+{
+    return node->is_live ? 0 : MU_ORDER_FIRST_IMPLIES_THEN;
+}
+
+static void
+machine_stop_order(struct mu_sched *sched, struct mu_sched_action *action, enum reach reach)
+{
+    struct mu_sched_resource *connection = sched->nodes[action->node].connection;
+
+    if (reach == REACH_FAILED) {
+        mu_node_state_set_unreachable(sched, action->node);
+    } else if (reach == REACH_ALIVE || connection->next_role == MU_ROLE_STOPPED) {
+        before_stop(sched, action, connection, MU_ORDER_THEN_IMPLIES_FIRST);
+    } else {
+        after_start(sched, connection, action, 0);
+    }
+}
+
+static void
+machine_order(struct mu_sched *sched, struct mu_sched_action *action)
+{
+    const struct mu_sched_node *node = &sched->nodes[action->node];
+    struct mu_sched_resource *connection = node->connection;
+    enum reach reach = reach_of(sched, node);
+    enum mu_verb verb = verb_of(action);
+
+    if (node->is_live && !mu_state_is_well(node)) {
+        return; /* Its fencing does not depend on its connection. */
+    }
+    if (node->is_live && reach == REACH_ALIVE && action->key == mu_key(MU_VERB_MONITOR)) {
+        return; /* There may be very many probes, and they outlast a move of the connection. */
+    }
+    if (verb == MU_VERB_START || verb == MU_VERB_PROMOTE) {
+        after_start(sched, connection, action,
+                    reach == REACH_FAILED ? MU_ORDER_FIRST_IMPLIES_THEN : 0);
+    } else if (verb == MU_VERB_STOP) {
+        machine_stop_order(sched, action, reach);
+    } else if (verb == MU_VERB_DEMOTE) {
+        if (reach == REACH_RESTING || reach == REACH_UNKNOWN) {
+            after_start(sched, connection, action, 0);
+        }
+    } else if (mu_key_interval_ms(action->key) > 0) {
+        after_start(sched, connection, action, recurring_flags(node));
+    } else if (reach == REACH_STOPPED && connection->running_on.count > 0) {
+        before_stop(sched, action, connection, MU_ORDER_UNRUNNABLE_BLOCKS);
+    } else {
+        if (verb == MU_VERB_MONITOR && reach == REACH_FAILED) {
+            mu_node_state_set_unreachable(sched, action->node);
+        }
+        after_start(sched, connection, action, 0);
+    }
+}
+
+/* Tells whether a guest can be asked now, whatever becomes of its container. */
+static bool
+is_live_and_up(const struct mu_sched_node *guest)
+{
+    return guest->is_live && guest->was_online && !guest->needs_reset;
+}
+
+static void
+guest_order(struct mu_sched *sched, struct mu_sched_action *action)
+{
+    const struct mu_sched_node *node = &sched->nodes[action->node];
+    struct mu_sched_resource *connection = node->connection;
+    struct mu_sched_resource *container = connection->container;
+    enum mu_verb verb = verb_of(action);
+
+    if (verb == MU_VERB_START || verb == MU_VERB_PROMOTE) {
+        after_start(sched, container, action, MU_ORDER_FIRST_IMPLIES_THEN);
+        after_start(sched, connection, action, 0);
+    } else if (verb == MU_VERB_STOP || verb == MU_VERB_DEMOTE) {
+        if (!container->is_failed) { /* Else the stop of the container implies it. */
+            before_stop(sched, action, connection, MU_ORDER_NEEDED);
+        }
+    } else if (action->key == mu_key(MU_VERB_MONITOR) && is_live_and_up(node)) {
+        before_stop(sched, action, connection, MU_ORDER_NEEDED);
+    } else if (mu_key_interval_ms(action->key) == 0) {
+        after_start(sched, connection, action, 0);
+    } else if (verb == MU_VERB_MONITOR) {
+        after_start(sched, connection, action, recurring_flags(node));
+    }
+}
+
+/* What moves to a remote node keeps running where it is if the connection fails. */
+static void
+stops_defer(struct mu_sched *sched, const struct mu_sched_action *start)
+{
+    for (struct mu_sched_action *stop =
+             mu_action_find(start->resource, mu_key(MU_VERB_STOP), MU_STATE_NONE);
+         stop; stop = mu_action_find_next(stop)) {
+        if (stop->node != start->node) {
+            mu_order_add(sched, &(struct mu_ordering){
+                                    .first_resource = sched->nodes[start->node].connection,
+                                    .first_key = mu_key(MU_VERB_START),
+                                    .then = stop,
+                                    .flags = MU_ORDER_ORDERED});
+        }
+    }
+}
+
+/* A new connection sets up the monitors of the history again, but not those that are to end. */
+static bool
+is_cancelled(const struct mu_sched_action *action)
+{
+    uint64_t key = mu_key_recurring(MU_VERB_CANCEL, mu_key_name(action->key),
+                                    mu_key_interval_ms(action->key));
+
+    return action->verb == MU_VERB_MONITOR && mu_action_has(action, MU_FLAG_OPTIONAL) &&
+           mu_action_find(action->resource, key, action->node);
+}
+
+void
+mu_remote_order_run(struct mu_sched *sched)
+{
+    for (size_t i = 0; sched->has_remote && i < sched->actions.count; i++) {
+        struct mu_sched_action *action = sched->actions.items[i];
+
+        if (!action->resource) {
+            continue;
+        }
+        if (action->resource->is_connection && action->verb == MU_VERB_CLEAR_FAILCOUNT) {
+            mu_order_add(sched, &(struct mu_ordering){.first = action,
+                                                      .then_resource = action->resource,
+                                                      .then_key = mu_key(MU_VERB_START),
+                                                      .flags = MU_ORDER_ORDERED});
+            continue;
+        }
+        if (action->node == MU_STATE_NONE || !sched->nodes[action->node].connection ||
+            mu_action_has(action, MU_FLAG_PSEUDO) || is_cancelled(action)) {
+            continue;
+        }
+        if (action->verb == MU_VERB_START) {
+            stops_defer(sched, action);
+        }
+        if (sched->nodes[action->node].is_guest) {
+            guest_order(sched, action);
+        } else {
+            machine_order(sched, action);
+        }
+    }
+}
+
+/* Which actions the container will have is not known yet. */
+static bool
+will_stop(const struct mu_sched_node *guest)
+{
+    const struct mu_sched_resource *container = guest->connection->container;
+
+    return guest->needs_reset || guest->is_unclean || container->is_failed ||
+           container->next_role == MU_ROLE_STOPPED ||
+           (container->assigned != MU_STATE_NONE &&
+            !mu_state_runs_on(container, container->assigned));
+}
+
+bool
+mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+{
+    const struct mu_sched_node *remote = &sched->nodes[node];
+    struct mu_order_end start = mu_order_end(mu_state_top(resource), MU_VERB_START);
+    struct mu_sched_resource *container;
+
+    if (resource->is_fence_device || resource->is_connection) {
+        return false;
+    }
+    if (!remote->is_guest) {
+        return true;
+    }
+    /* The container of a replica can be placed on a guest, so a live cluster looks there. */
+    if (resource->guest_node != MU_STATE_NONE) {
+        return resource->bundle && is_live_and_up(remote);
+    }
+    container = remote->connection->container;
+    if (is_live_and_up(remote)) {
+        return true;
+    }
+    if (container->role == MU_ROLE_STOPPED) {
+        if (container->assigned != MU_STATE_NONE &&
+            !mu_state_has_node(container->known, container->assigned)) {
+            mu_order_ends(sched, mu_order_end(container, MU_VERB_MONITOR), start,
+                          MU_ORDER_ORDERED);
+        }
+        return false;
+    }
+    if (will_stop(remote)) {
+        mu_order_ends(sched, mu_order_end(container, MU_VERB_STOP), start, MU_ORDER_ORDERED);
+        return false;
+    }
+    /* Nothing waits for a guest of a live cluster that is known to be empty. */
+    return !remote->is_live;
+}

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/remote.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "model/names.h"
+#include "model/params.h"
+#include "replica/remotes.h"
+#include "show/show.h"
+
+const char *
+mu_show_remote_kind(const struct mu_state_node *node)
+{
+    if (mu_state_is_voter(node)) {
+        return "member";
+    }
+    return node->remote.kind == MU_REMOTE_KIND_GUEST    ? "guest"
+           : node->remote.kind == MU_REMOTE_KIND_BUNDLE ? "bundle"
+                                                        : "remote";
+}
+
+static const char *
+failure_of(const struct mu_state_node *node)
+{
+    return node->remote.failure && *node->remote.failure ? node->remote.failure : NULL;
+}
+
+static const char *
+container_of(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_config_node *entry = mu_remotes_find_config(state, node);
+
+    return entry && entry->container != MU_CONFIG_NONE
+               ? state->config->resources[entry->container].id
+               : NULL;
+}
+
+static bool
+is_disabled(const struct mu_sight *sight, const struct mu_config_node *entry)
+{
+    const struct mu_params_context context = {
+        .config = sight->state->config, .resource = entry->connection, .now_ms = sight->wall_ms};
+    const char *target = mu_params_meta(&context, "target-role", NULL);
+    enum mu_role role;
+
+    return target && mu_names_parse_role(target, &role) && role == MU_ROLE_STOPPED;
+}
+
+const char *
+mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *node)
+{
+    const struct mu_config_node *entry = mu_remotes_find_config(sight->state, node);
+
+    switch (node->state) {
+    case MU_NODE_STATE_ACTIVE:
+        return NULL;
+    case MU_NODE_STATE_LEAVING:
+        return "shutting down, moving its resources";
+    case MU_NODE_STATE_LOST_GRACE:
+        return "not connected, resources keep running";
+    case MU_NODE_STATE_UNCLEAN:
+        return "its resources might still be running";
+    case MU_NODE_STATE_UNKNOWN:
+    case MU_NODE_STATE_PENDING:
+        return "not connected yet";
+    case MU_NODE_STATE_DOWN:
+        break;
+    }
+    return !entry                     ? "it has no connection resource"
+           : is_disabled(sight, entry) ? "its connection is disabled"
+           : failure_of(node)          ? "cannot connect"
+                                       : "not connected";
+}
+
+static json_t *
+text_build(const char *text, struct mu_arena *arena)
+{
+    return text && *text ? json_string(mu_show_clean(mu_arena_strdup(arena, text))) : json_null();
+}
+
+void
+mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_node *node,
+                          bool is_paused, json_t *entry, struct mu_arena *arena)
+{
+    const struct mu_state *state = sight->state;
+
+    (void)json_object_set_new(entry, "connection_host",
+                              text_build(mu_show_node(state, node->executor_id), arena));
+    (void)json_object_set_new(entry, "connection_failure", text_build(failure_of(node), arena));
+    (void)json_object_set_new(entry, "container", text_build(container_of(state, node), arena));
+    (void)json_object_set_new(entry, "version", text_build(node->remote.version, arena));
+    (void)json_object_set_new(entry, "fencing_paused",
+                              json_boolean(is_paused && mu_remotes_is_unreachable(node)));
+    (void)json_object_set_new(entry, "armed",
+                              json_boolean(node->executor_id != 0 && node->remote.watchdog_ms > 0));
+}
+
+/* A reason that the remote daemon or the transport has worded can bring its own remedy. */
+static const char *
+add_remedy(const struct mu_state_node *node, const char *next, struct mu_arena *arena)
+{
+    if (!failure_of(node) || strstr(failure_of(node), "; ")) {
+        return next;
+    }
+    switch (node->remote.cause) {
+    case MU_LINK_CAUSE_SILENT:
+        return mu_text_make(arena, "%s; check the node's power, network and firewall", next);
+    case MU_LINK_CAUSE_CLOSED:
+    case MU_LINK_CAUSE_MISBEHAVED:
+        return mu_text_make(arena, "%s; on the node, run: systemctl status muster-remoted", next);
+    case MU_LINK_CAUSE_NONE:
+    case MU_LINK_CAUSE_EXECUTOR:
+        break;
+    }
+    return next;
+}
+
+static const char *
+describe_unclean_next(const struct mu_sight *sight, const struct mu_state_node *node,
+                      bool is_paused, const char *fencing, struct mu_arena *arena)
+{
+    const struct mu_config *config = sight->state->config;
+    const char *container = container_of(sight->state, node);
+
+    if (container) {
+        return mu_text_make(arena, "its resources are recovered when resource %s has been stopped",
+                            container);
+    }
+    if (config && !config->options.fencing_enabled) {
+        return "fencing is disabled, so its resources are recovered at once and might run on "
+               "two nodes";
+    }
+    if (fencing) {
+        return fencing;
+    }
+    return is_paused && !node->remote.is_released
+               ? "fencing is paused, so its resources are not recovered"
+               : "its resources are recovered when it is fenced or confirmed off";
+}
+
+const char **
+mu_show_remote_list_fencing(const struct mu_state *state, struct mu_arena *arena)
+{
+    const char **fencing = mu_arena_new(arena, const char *, state->nodes_count + 1);
+
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        const struct mu_state_node *node = mu_state_find_node(state, fence->target_id);
+
+        if (node && fence->ended_wall_ms == 0) {
+            fencing[node - state->nodes] = mu_text_make(
+                arena, "fencing %s; its resources are recovered when fencing succeeds",
+                fence->rounds > 0                   ? "has failed and is being retried"
+                : mu_show_is_by_lease(state, fence) ? "is waiting for the expiry of its lease"
+                                                    : "is in progress");
+        }
+    }
+    return fencing;
+}
+
+/* The connection of a guest is tried only while its container runs. */
+static bool
+is_down_on_purpose(const struct mu_sight *sight, const struct mu_state_node *node)
+{
+    const struct mu_config_node *entry = mu_remotes_find_config(sight->state, node);
+
+    return !entry || is_disabled(sight, entry) ||
+           (entry->container != MU_CONFIG_NONE && node->remote.attempts == 0);
+}
+
+struct mu_problem
+mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *node, bool is_paused,
+                     const char *fencing, struct mu_arena *arena)
+{
+    struct mu_problem problem = {
+        .severity = MU_PROBLEM_WARNING, .what = node->name, .since_ms = node->since_ms};
+
+    switch (node->state) {
+    case MU_NODE_STATE_ACTIVE:
+    case MU_NODE_STATE_LEAVING:
+        return problem;
+    case MU_NODE_STATE_UNCLEAN:
+        problem.severity = MU_PROBLEM_ERROR;
+        problem.text = node->remote.is_condemned
+                           ? "unclean: the node must be fenced"
+                           : "unclean: the node is unreachable, and its resources might still be "
+                             "running";
+        problem.next = describe_unclean_next(sight, node, is_paused, fencing, arena);
+        problem.clear = mu_text_make(arena,
+                                     "muster node clearstate %s   (only if you have verified that "
+                                     "it is powered off)",
+                                     node->name);
+        break;
+    case MU_NODE_STATE_LOST_GRACE:
+        problem.text = "the connection was lost, and the node's resources keep running";
+        problem.next = is_paused ? "the cluster keeps trying to connect"
+                                 : "the node will be fenced unless a member can connect to it";
+        break;
+    case MU_NODE_STATE_UNKNOWN:
+    case MU_NODE_STATE_PENDING:
+        problem.text = "has not been connected since the cluster started";
+        problem.next = "the node might be running resources, so it will be fenced unless a member "
+                       "can connect to it";
+        break;
+    case MU_NODE_STATE_DOWN:
+        if (is_down_on_purpose(sight, node)) {
+            return problem;
+        }
+        problem.text = node->was_fenced ? "offline: fenced or confirmed off" : "offline";
+        problem.next = failure_of(node) || node->was_fenced
+                           ? "the cluster keeps trying to connect"
+                           : mu_text_make(arena, "if this persists, run: muster why %s",
+                                          node->name);
+        break;
+    }
+    if (failure_of(node)) {
+        problem.text = mu_text_make(arena, "%s; %s", problem.text, failure_of(node));
+    }
+    problem.next = add_remedy(node, problem.next, arena);
+    return problem;
+}
+
+struct mu_problem
+mu_show_remote_check_pause(const struct mu_state *state, struct mu_arena *arena)
+{
+    const struct mu_remotes_census census = mu_remotes_count_unreachable(state);
+
+    if (!census.is_paused || !state->config || !state->config->options.fencing_enabled) {
+        return (struct mu_problem){0};
+    }
+    return (struct mu_problem){
+        .severity = MU_PROBLEM_ERROR,
+        .what = "fencing",
+        .text = mu_text_make(arena,
+                             "fencing of remote nodes is paused: %" PRIu32 " of %" PRIu32
+                             " are unreachable at once, which suggests a network fault; their "
+                             "resources are not recovered",
+                             census.unreachable, census.total),
+        .next = "check the network between the members and these nodes; fencing resumes when "
+                "enough of them are reachable again",
+        .clear = "muster fence release   (fences the unreachable nodes)"};
+}

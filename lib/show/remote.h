@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SHOW_REMOTE_H
+#define MU_SHOW_REMOTE_H
+
+/* Remote: describes remote, guest and bundle nodes, and the pause of their fencing.
+ *
+ * Invariant: the problem of a node stands for the failures of its connection, which need no
+ * cleanup. */
+
+#include "show/problem.h"
+#include "show/sight.h"
+
+/* Returns "member", "remote", "guest" or "bundle". */
+const char *mu_show_remote_kind(const struct mu_state_node *node);
+
+/* Returns the field "reason" of a remote node: the same text for all nodes in one situation. */
+const char *mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *node);
+
+/* Adds the fields that only a remote node has to its entry in "nodes". */
+void mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_node *node,
+                               bool is_paused, json_t *entry, struct mu_arena *arena);
+
+/* Returns, by position in state->nodes, a description of the pending fencing; or null. */
+const char **mu_show_remote_list_fencing(const struct mu_state *state, struct mu_arena *arena);
+
+/* Returns what is wrong with a remote node that is not connected. 'text' is null if that is
+ * intended, or follows from a problem of its container. 'fencing' describes a pending fencing of
+ * the node; or is null. */
+struct mu_problem mu_show_remote_check(const struct mu_sight *sight,
+                                       const struct mu_state_node *node, bool is_paused,
+                                       const char *fencing, struct mu_arena *arena);
+
+/* Returns the problem of the fencing pause; 'text' is null if there is none. */
+struct mu_problem mu_show_remote_check_pause(const struct mu_state *state, struct mu_arena *arena);
+
+#endif /* MU_SHOW_REMOTE_H */

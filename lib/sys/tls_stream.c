@@ -1,0 +1,467 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sys/tls_stream.h"
+
+#include <errno.h>
+#include <gnutls/gnutls.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/panic.h"
+#include "sys/clock.h"
+
+enum {
+    HEADER_SIZE = 4,
+    RECORD_SIZE = 16 << 10, /* The largest of TLS, so that GnuTLS never keeps a remainder. */
+    RECORDS_PER_TURN = 4,
+    UNSENT_SIZE_MAX = 64 << 10, /* In the kernel: a heartbeat must not queue behind more. */
+    DISCARDS_MAX = 16,
+};
+
+enum phase { CONNECTING, HANDSHAKING, OPEN, FAILING, FAILED };
+
+struct buffer {
+    unsigned char *data; /* On the heap; null while the buffer is empty. */
+    size_t start;
+    size_t end;
+    size_t capacity;
+};
+
+struct mu_tls_stream {
+    struct mu_loop *loop;
+    const struct mu_tls_stream_handler *handler;
+    void *user;
+    int fd;
+    int events;
+    enum phase phase;
+    gnutls_session_t session;
+    gnutls_psk_client_credentials_t client; /* Null in a server. */
+    struct mu_loop_timer timer;             /* The deadline of the phase, or of a stall. */
+    struct buffer input;
+    struct buffer output;
+    enum mu_tls_fault fault; /* While FAILING; in a server's handshake, what a failure means. */
+    int error;
+    bool is_resuming; /* GnuTLS holds a record that the socket has not taken. */
+    bool is_calling;  /* The handler is running, so a free must wait. */
+    bool is_freed;
+};
+
+/* The alerts by which a server explains a rejected key. Other programs send none of them. */
+static const struct {
+    enum mu_tls_fault fault;
+    gnutls_alert_description_t alert;
+} alerts[] = {
+    {MU_TLS_FAULT_NO_KEY, GNUTLS_A_ACCESS_DENIED},
+    {MU_TLS_FAULT_OTHER_NAME, GNUTLS_A_UNKNOWN_PSK_IDENTITY},
+    {MU_TLS_FAULT_WRONG_KEY, GNUTLS_A_DECRYPT_ERROR},
+};
+
+/* Shared by all streams, because each would take more memory than a session. */
+static gnutls_priority_t priority;
+static gnutls_psk_server_credentials_t server_credentials;
+
+static size_t
+buffer_size(const struct buffer *buffer)
+{
+    return buffer->end - buffer->start;
+}
+
+static void
+buffer_add(struct buffer *buffer, const unsigned char *data, size_t size)
+{
+    if (size == 0) {
+        return;
+    }
+    if (buffer->start > 0 && buffer->end + size > buffer->capacity) {
+        memmove(buffer->data, buffer->data + buffer->start, buffer_size(buffer));
+        buffer->end -= buffer->start;
+        buffer->start = 0;
+    }
+    if (buffer->end + size > buffer->capacity) {
+        buffer->capacity = buffer->end * 2 + size;
+        buffer->data = realloc(buffer->data, buffer->capacity);
+    }
+    mu_assert(buffer->data);
+    memcpy(buffer->data + buffer->end, data, size);
+    buffer->end += size;
+}
+
+static void
+buffer_drop(struct buffer *buffer, size_t size)
+{
+    buffer->start += size;
+    if (buffer->start == buffer->end) {
+        free(buffer->data);
+        *buffer = (struct buffer){0};
+    }
+}
+
+/* The handler learns of it from the timer. */
+static void
+fail(struct mu_tls_stream *stream, enum mu_tls_fault fault, int error)
+{
+    if (stream->phase < FAILING) {
+        stream->phase = FAILING;
+        stream->fault = fault;
+        stream->error = error;
+        mu_loop_fd_remove(stream->loop, stream->fd);
+        mu_loop_timer_arm(&stream->timer, mu_clock_now());
+    }
+}
+
+static void
+watch(struct mu_tls_stream *stream, int events)
+{
+    if (events != stream->events) {
+        int error = mu_loop_fd_modify(stream->loop, stream->fd, events);
+
+        stream->events = events;
+        if (error) {
+            fail(stream, MU_TLS_FAULT_CLOSED, -error);
+        }
+    }
+}
+
+static bool
+is_usable(const struct mu_tls_stream *stream)
+{
+    return stream->phase == OPEN && !stream->is_freed;
+}
+
+static void
+output_flush(struct mu_tls_stream *stream)
+{
+    struct buffer *output = &stream->output;
+    bool is_new_wait = !stream->is_resuming;
+
+    while (buffer_size(output) > 0) {
+        size_t size = buffer_size(output) < RECORD_SIZE ? buffer_size(output) : RECORD_SIZE;
+        ssize_t count =
+            stream->is_resuming
+                ? gnutls_record_send(stream->session, NULL, 0)
+                : gnutls_record_send(stream->session, output->data + output->start, size);
+
+        stream->is_resuming = count == GNUTLS_E_AGAIN || count == GNUTLS_E_INTERRUPTED;
+        if (stream->is_resuming) {
+            break;
+        }
+        if (count <= 0) {
+            fail(stream, MU_TLS_FAULT_CLOSED, count == GNUTLS_E_PUSH_ERROR ? errno : EPROTO);
+            return;
+        }
+        buffer_drop(output, (size_t)count);
+        is_new_wait = true;
+    }
+    if (!stream->is_resuming) {
+        mu_loop_timer_disarm(&stream->timer);
+    } else if (is_new_wait) {
+        mu_loop_timer_arm(&stream->timer,
+                          mu_instant_after(mu_clock_now(), stream->handler->stall_ms));
+    }
+    watch(stream, stream->is_resuming ? POLLIN | POLLOUT : POLLIN);
+}
+
+static void
+messages_deliver(struct mu_tls_stream *stream)
+{
+    struct buffer *input = &stream->input;
+
+    while (is_usable(stream) && buffer_size(input) >= HEADER_SIZE) {
+        const unsigned char *at = input->data + input->start;
+        size_t size = (size_t)at[0] << 24 | (size_t)at[1] << 16 | (size_t)at[2] << 8 | at[3];
+
+        if (size > stream->handler->message_size_max) {
+            fail(stream, MU_TLS_FAULT_OVERSIZED, 0);
+            return;
+        }
+        if (buffer_size(input) - HEADER_SIZE < size) {
+            return;
+        }
+        stream->handler->received(stream->user, (struct mu_span){at + HEADER_SIZE, size});
+        buffer_drop(input, HEADER_SIZE + size);
+    }
+}
+
+static void
+input_read(struct mu_tls_stream *stream)
+{
+    static unsigned char record[RECORD_SIZE];
+
+    for (unsigned i = 0; i < RECORDS_PER_TURN && is_usable(stream); i++) {
+        ssize_t count = gnutls_record_recv(stream->session, record, sizeof(record));
+
+        if (count == 0 || count == GNUTLS_E_PREMATURE_TERMINATION) {
+            fail(stream, MU_TLS_FAULT_CLOSED, 0);
+        } else if (count > 0) {
+            buffer_add(&stream->input, record, (size_t)count);
+            messages_deliver(stream);
+        } else if (gnutls_error_is_fatal((int)count)) {
+            fail(stream, MU_TLS_FAULT_CLOSED, count == GNUTLS_E_PULL_ERROR ? errno : EPROTO);
+        } else {
+            return;
+        }
+    }
+}
+
+static enum mu_tls_fault
+handshake_fault(const struct mu_tls_stream *stream, int result)
+{
+    bool is_alert = result == GNUTLS_E_FATAL_ALERT_RECEIVED;
+
+    if (result == GNUTLS_E_PREMATURE_TERMINATION || result == GNUTLS_E_PULL_ERROR ||
+        result == GNUTLS_E_PUSH_ERROR) {
+        return MU_TLS_FAULT_HANGUP;
+    }
+    for (size_t i = 0; i < sizeof(alerts) / sizeof(alerts[0]); i++) {
+        if (!stream->client && stream->fault == alerts[i].fault) {
+            (void)gnutls_alert_send(stream->session, GNUTLS_AL_FATAL, alerts[i].alert);
+            return stream->fault;
+        }
+        if (stream->client && is_alert && gnutls_alert_get(stream->session) == alerts[i].alert) {
+            return alerts[i].fault;
+        }
+    }
+    return MU_TLS_FAULT_FOREIGN;
+}
+
+static void
+handshake_continue(struct mu_tls_stream *stream)
+{
+    int result = gnutls_handshake(stream->session);
+
+    if (result == 0) {
+        stream->phase = OPEN;
+        mu_loop_timer_disarm(&stream->timer);
+        watch(stream, POLLIN);
+        stream->handler->opened(stream->user);
+    } else if (gnutls_error_is_fatal(result)) {
+        fail(stream, handshake_fault(stream, result), 0);
+    } else {
+        watch(stream, gnutls_record_get_direction(stream->session) ? POLLOUT : POLLIN);
+    }
+}
+
+static void
+connect_finish(struct mu_tls_stream *stream)
+{
+    int error = 0;
+    socklen_t size = sizeof(error);
+
+    if (getsockopt(stream->fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0) {
+        error = errno;
+    }
+    if (error) {
+        fail(stream, MU_TLS_FAULT_CONNECT, error);
+    } else {
+        stream->phase = HANDSHAKING;
+    }
+}
+
+static void
+on_ready(void *user, int fd, int events)
+{
+    struct mu_tls_stream *stream = user;
+
+    (void)fd;
+    stream->is_calling = true;
+    if (stream->phase == CONNECTING) {
+        connect_finish(stream);
+    }
+    if (stream->phase == HANDSHAKING) {
+        handshake_continue(stream);
+    }
+    /* First, because the last message of a peer says why a write fails. */
+    if (events & (POLLIN | POLLHUP | POLLERR)) {
+        input_read(stream);
+    }
+    if (is_usable(stream) && stream->is_resuming && (events & POLLOUT)) {
+        output_flush(stream);
+        if (is_usable(stream) && !stream->is_resuming && stream->handler->drained) {
+            stream->handler->drained(stream->user);
+        }
+    }
+    stream->is_calling = false;
+    if (stream->is_freed) {
+        mu_tls_stream_free(stream);
+    }
+}
+
+static void
+on_timer(void *user)
+{
+    struct mu_tls_stream *stream = user;
+
+    if (stream->phase == CONNECTING) {
+        fail(stream, MU_TLS_FAULT_CONNECT, ETIMEDOUT);
+    } else if (stream->phase != FAILING) {
+        fail(stream, stream->phase == OPEN ? MU_TLS_FAULT_STALLED : MU_TLS_FAULT_TIMEOUT, 0);
+    } else {
+        stream->phase = FAILED;
+        stream->handler->failed(stream->user, stream->fault, stream->error);
+    }
+}
+
+static int
+on_key_wanted(gnutls_session_t session, const char *identity, gnutls_datum_t *ret_key)
+{
+    struct mu_tls_stream *stream = gnutls_session_get_ptr(session);
+    struct mu_tls_key key;
+
+    stream->fault = stream->handler->find_key(stream->user, identity, &key);
+    ret_key->data = stream->fault ? NULL : gnutls_malloc(sizeof(key.bytes));
+    if (ret_key->data) {
+        ret_key->size = sizeof(key.bytes);
+        memcpy(ret_key->data, key.bytes, sizeof(key.bytes));
+        stream->fault = MU_TLS_FAULT_WRONG_KEY;
+    }
+    explicit_bzero(&key, sizeof(key));
+    return ret_key->data ? 0 : -1;
+}
+
+static bool
+credentials_set(struct mu_tls_stream *stream, const struct mu_tls_stream_config *config)
+{
+    struct mu_tls_key key;
+    bool is_set;
+
+    if (!config->identity) {
+        if (!server_credentials && gnutls_psk_allocate_server_credentials(&server_credentials)) {
+            return false;
+        }
+        gnutls_psk_set_server_credentials_function(server_credentials, on_key_wanted);
+        return gnutls_credentials_set(stream->session, GNUTLS_CRD_PSK, server_credentials) == 0;
+    }
+    key = *config->key;
+    is_set = gnutls_psk_allocate_client_credentials(&stream->client) == 0 &&
+             gnutls_psk_set_client_credentials(stream->client, config->identity,
+                                               &(gnutls_datum_t){key.bytes, sizeof(key.bytes)},
+                                               GNUTLS_PSK_KEY_RAW) == 0 &&
+             gnutls_credentials_set(stream->session, GNUTLS_CRD_PSK, stream->client) == 0;
+    explicit_bzero(&key, sizeof(key));
+    return is_set;
+}
+
+static bool
+session_start(struct mu_tls_stream *stream, const struct mu_tls_stream_config *config)
+{
+    static const char algorithms[] =
+        "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-GROUP-DH-ALL";
+    unsigned flags = (config->identity ? GNUTLS_CLIENT | GNUTLS_KEY_SHARE_TOP : GNUTLS_SERVER) |
+                     GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS | GNUTLS_NO_SIGNAL;
+
+    if ((!priority && gnutls_priority_init(&priority, algorithms, NULL)) ||
+        gnutls_init(&stream->session, flags) || gnutls_priority_set(stream->session, priority)) {
+        return false;
+    }
+    gnutls_session_set_ptr(stream->session, stream);
+    gnutls_transport_set_int(stream->session, stream->fd);
+    gnutls_handshake_set_timeout(stream->session, 0);
+    return credentials_set(stream, config);
+}
+
+struct mu_tls_stream *
+mu_tls_stream_new(const struct mu_tls_stream_config *config)
+{
+    struct mu_tls_stream *stream = malloc(sizeof(*stream));
+
+    if (!stream) {
+        (void)close(config->fd);
+        return NULL;
+    }
+    *stream = (struct mu_tls_stream){.loop = config->loop,
+                                     .handler = config->handler,
+                                     .user = config->user,
+                                     .fd = config->fd,
+                                     .events = config->identity ? POLLOUT : POLLIN,
+                                     .phase = config->identity ? CONNECTING : HANDSHAKING};
+    mu_loop_timer_init(&stream->timer, stream->loop, on_timer, stream);
+    (void)setsockopt(stream->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    (void)setsockopt(stream->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_SIZE_MAX},
+                     sizeof(int));
+    if (!session_start(stream, config) ||
+        mu_loop_fd_add(stream->loop, stream->fd, stream->events, on_ready, stream) < 0) {
+        mu_tls_stream_free(stream);
+        return NULL;
+    }
+    mu_loop_timer_arm(&stream->timer, mu_instant_after(mu_clock_now(), stream->handler->open_ms));
+    return stream;
+}
+
+void
+mu_tls_stream_send(struct mu_tls_stream *stream, struct mu_span message)
+{
+    const unsigned char header[HEADER_SIZE] = {
+        (unsigned char)(message.size >> 24), (unsigned char)(message.size >> 16),
+        (unsigned char)(message.size >> 8), (unsigned char)message.size};
+
+    if (!is_usable(stream)) {
+        return;
+    }
+    if (buffer_size(&stream->output) + message.size > stream->handler->queue_size_max) {
+        fail(stream, MU_TLS_FAULT_STALLED, 0);
+        return;
+    }
+    buffer_add(&stream->output, header, sizeof(header));
+    buffer_add(&stream->output, message.data, message.size);
+    if (!stream->is_resuming) {
+        output_flush(stream);
+    }
+}
+
+bool
+mu_tls_stream_is_busy(const struct mu_tls_stream *stream)
+{
+    return stream->is_resuming || stream->phase != OPEN;
+}
+
+/* The loop might not have reported yet that the connection was made. */
+bool
+mu_tls_stream_is_connecting(const struct mu_tls_stream *stream)
+{
+    return stream->phase == CONNECTING &&
+           poll(&(struct pollfd){.fd = stream->fd, .events = POLLOUT}, 1, 0) == 0;
+}
+
+/* Unread input would make close() reset the connection, and drop the last message sent. */
+static void
+input_discard(int fd)
+{
+    for (unsigned i = 0; i < DISCARDS_MAX; i++) {
+        char bytes[2048];
+
+        if (recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT) <= 0) {
+            return;
+        }
+    }
+}
+
+void
+mu_tls_stream_free(struct mu_tls_stream *stream)
+{
+    if (!stream) {
+        return;
+    }
+    stream->is_freed = true;
+    if (stream->is_calling) {
+        return;
+    }
+    mu_loop_timer_disarm(&stream->timer);
+    mu_loop_fd_remove(stream->loop, stream->fd);
+    if (stream->session) {
+        gnutls_deinit(stream->session);
+    }
+    if (stream->client) {
+        gnutls_psk_free_client_credentials(stream->client);
+    }
+    input_discard(stream->fd);
+    /* A forked worker can hold a copy of the descriptor. */
+    (void)shutdown(stream->fd, SHUT_RDWR);
+    (void)close(stream->fd);
+    free(stream->input.data);
+    free(stream->output.data);
+    free(stream);
+}

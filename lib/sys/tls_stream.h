@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SYS_TLS_STREAM_H
+#define MU_SYS_TLS_STREAM_H
+
+/* TLS stream: exchanges messages with the holder of a pre-shared key, without blocking.
+ *
+ * TLS 1.3 by GnuTLS, with ECDHE-PSK. A message is its size, as a 32-bit big-endian number, and
+ * its bytes. The peer is not trusted: memory grows only with bytes that have arrived, and one
+ * turn of the loop reads a bounded amount. A server tells by its TLS alert why it rejects a key.
+ *
+ * Invariants: the handler is only called from the loop, and can free the stream. 'failed' is its
+ * last call. A stream that has nothing to send or to complete holds no buffer of its own. */
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/span.h"
+#include "sys/loop.h"
+#include "sys/tls.h"
+
+enum mu_tls_fault {
+    MU_TLS_FAULT_NONE,
+    MU_TLS_FAULT_CONNECT,    /* The TCP connection was not made; see the errno. */
+    MU_TLS_FAULT_TIMEOUT,    /* It was made, but the handshake did not finish. */
+    MU_TLS_FAULT_HANGUP,     /* The peer has closed it during the handshake. */
+    MU_TLS_FAULT_FOREIGN,    /* The peer has another protocol. */
+    MU_TLS_FAULT_NO_KEY,     /* The server has no key at all. */
+    MU_TLS_FAULT_OTHER_NAME, /* The server's key is for another identity. */
+    MU_TLS_FAULT_WRONG_KEY,
+    MU_TLS_FAULT_CLOSED,    /* The open stream has ended; see the errno, which can be 0. */
+    MU_TLS_FAULT_OVERSIZED, /* The peer has announced a message above the limit. */
+    MU_TLS_FAULT_STALLED,   /* The peer does not read. */
+};
+
+struct mu_tls_stream;
+
+/* Borrowed for the life of the stream. */
+struct mu_tls_stream_handler {
+    size_t message_size_max; /* Of a received message. */
+    size_t queue_size_max;   /* Of the bytes that wait to be sent. */
+    int64_t open_ms;         /* For the TCP connection and the handshake together. */
+    int64_t stall_ms;        /* For waiting bytes of which the peer takes none. */
+
+    /* Servers only. Returns NONE, NO_KEY or OTHER_NAME. 'identity' is not authenticated yet. */
+    enum mu_tls_fault (*find_key)(void *user, const char *identity, struct mu_tls_key *ret_key);
+    void (*opened)(void *user);
+    void (*received)(void *user, struct mu_span message);
+    void (*drained)(void *user); /* Optional: bytes that had to wait are sent. */
+    void (*failed)(void *user, enum mu_tls_fault fault, int error); /* 'error' is positive. */
+};
+
+struct mu_tls_stream_config {
+    struct mu_loop *loop;
+    const struct mu_tls_stream_handler *handler;
+    void *user;
+    int fd; /* A non-blocking socket, which the stream owns. A client's can still be connecting. */
+    const char *identity; /* Null makes a server. Copied, like the key. */
+    const struct mu_tls_key *key;
+};
+
+/* Starts the handshake. Returns null, and closes the socket, if there is no memory. */
+struct mu_tls_stream *mu_tls_stream_new(const struct mu_tls_stream_config *config);
+
+/* Sends or queues a copy of 'message' on an open stream. */
+void mu_tls_stream_send(struct mu_tls_stream *stream, struct mu_span message);
+
+/* Tells whether bytes wait to be sent; 'drained' or 'failed' follows then. */
+bool mu_tls_stream_is_busy(const struct mu_tls_stream *stream);
+
+/* Tells whether the peer has yet to accept the TCP connection. */
+bool mu_tls_stream_is_connecting(const struct mu_tls_stream *stream);
+
+/* Closes the stream; bytes that still wait are lost. Null is accepted. */
+void mu_tls_stream_free(struct mu_tls_stream *stream);
+
+#endif /* MU_SYS_TLS_STREAM_H */
