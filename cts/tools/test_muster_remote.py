@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Node commands and validation for remote nodes, guest nodes and bundles, on a file."""
 
+import json
 import os
 import sys
 
@@ -78,6 +79,14 @@ class Remote(OnFile):
         for words in (["simulate", "node-up", "alpha"], ["why", "w1"]):
             self.assertIn("more like this: w[", self.good(*words))
             self.assertNotIn("more like this", self.good(*words, "-v"))
+
+    def test_a_simulation_does_not_move_instances_that_are_only_renumbered(self):
+        self.load(f"node alpha\nproperty fencing-enabled=false\nprimitive d {DUMMY}\nclone c d\n" +
+                  "".join(f"primitive w{i} {REMOTE}\n" for i in range(1, 4)))
+        step = json.loads(self.good("--format", "json", "simulate", "node-up", "alpha",
+                                    "standby", "w1"))["steps"][-1]
+        self.assertEqual([(one["from"], one["to"]) for one in step["changes"]], [("w1", "stopped")])
+        self.assertEqual([one["rsc"] for one in step["not_running"]], [step["changes"][0]["rsc"]])
 
     def test_check_counts_probes(self):
         self.load("".join(f"primitive w{i} {REMOTE}\nprimitive s{i} {DUMMY} {MONITOR}\n"

@@ -11,6 +11,7 @@
 #include "tools/common/line_fold.h"
 #include "tools/common/output.h"
 #include "tools/muster/simulate.h"
+#include "tools/muster/simulate_match.h"
 #include "whatif/audit.h"
 #include "whatif/downtime.h"
 #include "whatif/fenceable.h"
@@ -25,6 +26,7 @@ struct step {
     struct mu_simulation *simulation;
     const struct mu_plan *first; /* The plan right after the event. */
     const struct mu_plan *last;  /* The one that has nothing to do. */
+    const uint32_t *matches;     /* For each instance of 'first', its index in 'last'. */
     uint32_t actions_count;      /* But for points of order. */
     json_t *actions;             /* Null: they are printed. */
     json_t *downtime;
@@ -228,7 +230,7 @@ changes_tell(const struct step *step, json_t *changes)
             continue; /* Active more than once: told already. */
         }
         (void)is_active(first, index, &from, &role_from);
-        (void)is_active(step->last, index, &to, &role_to);
+        (void)is_active(step->last, step->matches[index], &to, &role_to);
         if (from == to && (role_from == MU_ROLE_PROMOTED) ==
                               (role_to == MU_ROLE_PROMOTED)) {
             continue;
@@ -290,6 +292,18 @@ blocked_tell(const struct step *step, json_t *waiting)
     }
 }
 
+/* Returns the index in the first plan of the instance 'index' of the last, or MU_PLAN_NONE. */
+static uint32_t
+origin_find(const struct step *step, uint32_t index)
+{
+    for (uint32_t i = 0; i < step->first->instances_count; i++) {
+        if (step->matches[i] == index) {
+            return i;
+        }
+    }
+    return MU_PLAN_NONE;
+}
+
 /* What shall run and does not in the end, and why. Instances of clones count
  * when they were there before. */
 static void
@@ -310,9 +324,13 @@ waiting_tell(const struct step *step, json_t *waiting)
             place->is_removed || !place->reason || top == MU_PLAN_NONE) {
             continue;
         }
-        if (mu_intent_has_copies(config, top) &&
-            !is_active(step->first, place->index, &node, &role)) {
-            continue;
+        if (mu_intent_has_copies(config, top)) {
+            uint32_t origin = origin_find(step, place->index);
+
+            if (!is_active(step->first, origin, &node, &role)) {
+                continue;
+            }
+            id = step->first->instances[origin].id;
         }
         if (waiting) {
             (void)json_array_append_new(waiting,
@@ -367,6 +385,8 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
                                 MU_SCHED_AHEAD | MU_SCHED_IDLE);
     }
     step.last = plan;
+    step.matches =
+        mu_simulate_match(&simulation->tool->arena, simulation->snapshot, step.first, plan);
     if (!steps && step.actions_count == 0) {
         mu_output_line(has_member(simulation->snapshot)
                            ? "  no actions required"
