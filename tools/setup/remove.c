@@ -119,8 +119,8 @@ int
 mu_setup_remove_drain(struct mu_tool *tool, const char *name)
 {
     if (mu_setup_machine_run(
-            (const char *[]){"muster", message_make(tool, name), "node", "drain", name, NULL},
-            true)) {
+            (const char *[]){"muster", "-q", message_make(tool, name), "node", "drain", name, NULL},
+            false)) {
         return mu_tool_fail(tool,
                             "cannot move all resources off node \"%s\"; for "
                             "the cause, run \"muster node drain %s\"",
