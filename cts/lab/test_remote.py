@@ -2,10 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A service on a remote node: its start, the takeover of its connection, and fencing."""
 
+import os
+
 from lab import GATE, GATE_AGENT, Lab, LabTest, run_tests
 
 # Each start leaves a line.
-AGENT = GATE_AGENT.replace("start | stop)\n", 'start | stop)\n    echo "$1" >>/run/calls\n')
+AGENT = GATE_AGENT.replace(
+    "start | stop)\n", 'start | stop)\n    echo "$1" >>/run/calls\n    nice >>/run/niceness\n')
 
 
 class Remote(LabTest):
@@ -45,6 +48,12 @@ class Remote(LabTest):
         lab.run("remote1", "rm", "/run/gate-web")
         lab.wait(lambda: self.calls() == ["start", "stop", "start"],
                  "the monitor of the new connection host has web recovered")
+
+        # Where root may raise a priority, the daemon does, and its agents do not inherit it.
+        daemon = next(iter(lab.processes("remote1", r"muster-remoted( |$)")))
+        if lab.shell("remote1", "nice -n -1 nice 2>/dev/null").split() == ["-1"]:
+            self.assertLess(os.getpriority(os.PRIO_PROCESS, daemon), 0)
+            self.assertEqual(lab.shell("remote1", "sort -u /run/niceness").split(), ["0"])
 
         lab.cut("remote1")
         lab.wait(lambda: self.runs_on() == ["remote2"], "web runs on remote2")

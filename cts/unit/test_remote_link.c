@@ -37,6 +37,7 @@ static struct peer {
     bool is_unresolved;
     bool is_silent;
     bool is_deaf;
+    bool is_starved; /* Its kernel accepts connections, but its daemon does not run. */
     bool ignores_monitors;
     bool claims_activity;
     bool is_cut_off;
@@ -159,7 +160,10 @@ link_perform(const struct mu_effect *effect)
         peer->opens_count++;
         peer->received_count = 0;
         peer->is_tried_after_pause = !is_paused();
-        if (!peer->is_cut_off) {
+        if (peer->is_starved) {
+            *mu_vec_add(&arena, &events) = (struct mu_event){
+                .type = MU_EVENT_LINK, .link = {.id = peer->id, .change = MU_LINK_ACCEPTED}};
+        } else if (!peer->is_cut_off) {
             *mu_vec_add(&arena, &events) = (struct mu_event){
                 .type = MU_EVENT_LINK,
                 .link = {.id = peer->id,
@@ -519,7 +523,7 @@ END_TEST
 
 /* All nodes run an instance of "db". */
 static void
-configure_all(void)
+configure_all(const char *operations)
 {
     const char *connections = "";
 
@@ -528,8 +532,8 @@ configure_all(void)
             &arena,
             "%s<primitive id='r%d' class='ocf' provider='pacemaker' type='remote'>"
             "<instance_attributes id='i%d'><nvpair id='s%d' name='server' value='r%d.example'/>"
-            "</instance_attributes></primitive>",
-            connections, i, i, i, i);
+            "</instance_attributes><operations>%s</operations></primitive>",
+            connections, i, i, i, i, i == 1 ? operations : "");
     }
     xml_apply(mu_text_make(
         &arena,
@@ -573,7 +577,7 @@ START_TEST(a_node_cannot_end_the_job_run_of_another)
                 .spec = spec_make()}};
     struct mu_work end = {.type = MU_WORK_END};
 
-    configure_all();
+    configure_all("");
     step((struct mu_event){.type = MU_EVENT_JOB,
                            .job = {.client = 1, .request = 1, .entry = &entry}});
     pass(3000);
@@ -591,11 +595,49 @@ START_TEST(a_node_cannot_end_the_job_run_of_another)
 }
 END_TEST
 
+/* How long a node may be away, and after how long it is fenced. */
+static const struct {
+    const char *operations;
+    bool is_starved;
+    int64_t tolerated_ms;
+    int64_t fenced_ms;
+} absences[] = {
+    {"", false, 2000, 7000},
+    {"", true, 12000, 17000},
+    {"<op id='c' name='monitor' interval='60s'/>", false, 2000, 7000},
+    {"<op id='c' name='monitor' interval='60s' timeout='45s' enabled='false'/>", false, 2000, 7000},
+    {"<op id='c' name='monitor' interval='60s' timeout='45s'/>", false, 43000, 53000},
+    {"<op id='c' name='monitor' interval='60s' timeout='45s'/>", true, 43000, 56000},
+};
+
+START_TEST(a_node_is_fenced_only_after_its_time)
+{
+    configure_all(absences[_i].operations);
+    peer->is_starved = absences[_i].is_starved;
+    peer->is_cut_off = true;
+    pass(absences[_i].tolerated_ms);
+    peer->is_starved = peer->is_cut_off = false;
+    if (row()->executor_id == 0 && peer->id != 0) {
+        step((struct mu_event){.type = MU_EVENT_LINK,
+                               .link = {.id = peer->id, .change = MU_LINK_OPENED, .cluster = "a"}});
+    }
+    pass(30000);
+    ck_assert(!peer->is_fenced);
+    ck_assert_int_eq(row()->state, MU_NODE_STATE_ACTIVE);
+    ck_assert_ptr_null(peer->stopped_password);
+
+    peer->is_starved = absences[_i].is_starved;
+    peer->is_cut_off = true;
+    pass(absences[_i].fenced_ms);
+    ck_assert(peer->is_fenced);
+}
+END_TEST
+
 /* The network fails. */
 static void
 pause_begin(void)
 {
-    configure_all();
+    configure_all("");
     for (int i = 0; i < PEERS_COUNT; i++) {
         ck_assert_ptr_nonnull(peers[i].started_password);
         peers[i].is_cut_off = true;
@@ -669,6 +711,8 @@ main(void)
     tcase_add_test(tcase, a_refusal_is_recorded_without_control_characters);
     tcase_add_test(tcase, no_work_starts_before_the_node_is_armed);
     tcase_add_loop_test(tcase, after_a_pause_each_node_is_tried_again_before_it_is_fenced, 0, 2);
+    tcase_add_loop_test(tcase, a_node_is_fenced_only_after_its_time, 0,
+                        sizeof(absences) / sizeof(absences[0]));
     tcase_add_test(tcase, a_release_fences_the_unreachable_nodes);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);

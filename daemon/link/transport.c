@@ -127,6 +127,15 @@ event_report(const struct mu_transport *transport, struct mu_event_link event)
 }
 
 static void
+on_connected(void *user)
+{
+    const struct link *link = user;
+
+    event_report(link->transport,
+                 (struct mu_event_link){.id = link->id, .change = MU_LINK_ACCEPTED});
+}
+
+static void
 on_opened(void *user)
 {
     struct link *link = user;
@@ -195,6 +204,7 @@ stream_open(struct link *link)
         .queue_size_max = (size_t)2 * MU_LINK_SIZE_MAX,
         .open_ms = OPEN_MS,
         .stall_ms = STALL_MS,
+        .connected = on_connected,
         .opened = on_opened,
         .received = on_received,
         .drained = on_drained,

@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <getopt.h>
 #include <malloc.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #include "base/text.h"
 #include "daemon/remote/container.h"
@@ -13,7 +15,7 @@
 #include "daemon/services/startup.h"
 #include "sys/log.h"
 
-enum { GO_ON = -1 };
+enum { GO_ON = -1, NICENESS = -15 };
 
 struct options {
     const char *config;
@@ -112,6 +114,17 @@ config_load(const struct options *options, struct mu_remoted_config *config)
     settings->log_level = options->is_verbose ? MU_TRACE_DEBUG : settings->log_level;
 }
 
+/* A worker is meant to be busy, and a daemon that waits too long for a CPU gets it fenced. Agents
+ * and jobs do not inherit the priority. A priority that the administrator has set stays. */
+static void
+priority_raise(void)
+{
+    if (getpriority(PRIO_PROCESS, 0) == 0 && sched_getscheduler(0) == SCHED_OTHER &&
+        sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &(struct sched_param){0}) == 0) {
+        (void)setpriority(PRIO_PROCESS, 0, NICENESS);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -126,6 +139,7 @@ main(int argc, char **argv)
     config_load(&options, &config);
     (void)mallopt(M_ARENA_MAX, 1);
     mu_startup_prepare_process(&config.settings, "muster-remoted", options.is_foreground);
+    priority_raise();
     status = mu_remoted_host_run(&config);
     mu_log_done();
     return status;

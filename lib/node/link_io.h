@@ -12,7 +12,8 @@
 #include "base/span.h"
 
 enum mu_link_change {
-    MU_LINK_OPENED, /* The peer has proven that it has the key. */
+    MU_LINK_ACCEPTED, /* The peer's kernel has answered, so the machine has power. */
+    MU_LINK_OPENED,   /* The peer has proven that it has the key. */
     MU_LINK_FRAME,
     MU_LINK_CLOSED, /* Or it could not be opened. The id is not used again. */
 };

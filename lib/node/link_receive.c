@@ -15,6 +15,8 @@ enum {
 
 /* After MOVED, the new executor has so long to tell the cluster. */
 static const int64_t HANDOVER_MS = 3000;
+/* For a machine that has accepted the connection. A new try would only add to its load. */
+static const int64_t HANDSHAKE_MS = 6000;
 
 static void
 violation(struct mu_core *core, struct mu_core_link *link, const char *what)
@@ -24,6 +26,15 @@ violation(struct mu_core *core, struct mu_core_link *link, const char *what)
                   mu_text_make(&core->scratch,
                                "the node %s; check the machine, and restart muster-remoted on it",
                                what));
+}
+
+static void
+accepted(const struct mu_core *core, struct mu_core_link *link)
+{
+    if (link->phase == MU_LINK_PHASE_OPENING && !link->is_accepted) {
+        link->is_accepted = true;
+        link->limit = mu_instant_after(core->now, HANDSHAKE_MS);
+    }
 }
 
 static void
@@ -244,6 +255,9 @@ mu_link_receive(struct mu_core *core, const struct mu_event_link *event)
         return;
     }
     switch (event->change) {
+    case MU_LINK_ACCEPTED:
+        accepted(core, link);
+        break;
     case MU_LINK_OPENED:
         opened(core, link, event->cluster);
         break;

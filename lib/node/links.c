@@ -90,7 +90,7 @@ mu_links_open(struct mu_core *core, struct mu_core_link *link)
     link->id = (uint64_t)++core->links.opened_count << 32 | link->node_id;
     link->phase = MU_LINK_PHASE_OPENING;
     link->limit = mu_instant_after(core->now, MU_LINK_SILENCE_MS);
-    link->is_limit_extended = false;
+    link->is_limit_extended = link->is_accepted = false;
     effect->id = link->id;
     return effect;
 }
@@ -368,6 +368,11 @@ limit_enforce(struct mu_core *core, struct mu_core_link *link, bool is_late)
         /* What the node has sent during the pause has not been read yet. */
         link->is_limit_extended = true;
         link->limit = mu_instant_after(core->now, MU_LINK_BEAT_MS);
+    } else if (link->is_accepted && link->phase < MU_LINK_PHASE_WELCOMED) {
+        /* An overloaded machine gets as much time as one whose daemon restarts. */
+        mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED,
+                      "the machine answers, but muster-remoted does not; check the load of the "
+                      "machine, and restart muster-remoted if it hangs");
     } else {
         mu_links_lose(
             core, link, MU_LINK_CAUSE_SILENT,

@@ -57,6 +57,7 @@ struct mu_core_link {
     /* The end of the phase. While it is up: when its silence is too long. */
     struct mu_instant limit;
     bool is_limit_extended;
+    bool is_accepted;    /* The machine has accepted the TCP connection of this try. */
     uint64_t stop_op_id; /* A stop of the connection that waits for the node's jobs; or 0. */
     char params_digest[MU_CORE_DIGEST_SIZE]; /* Of the connection, for the result. */
 

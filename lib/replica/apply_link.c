@@ -11,7 +11,7 @@
 
 static const int64_t RETRY_SOON_MS = 1000;
 static const int64_t RETRY_MISBEHAVED_MS = 5000;
-/* An executor gives an attempt up after 3 s. One that has not even said so hangs. */
+/* An executor gives an attempt up after 3 to 6 s. One that has not even said so hangs. */
 static const int64_t ATTEMPT_MS_MAX = 8000;
 /* How long a node without a link waits for a plan that would connect it. */
 static const int64_t ABANDONED_MS = 30000;
@@ -257,6 +257,23 @@ migration_undo(struct mu_state *state, const struct mu_state_node *node)
     }
 }
 
+/* Tells whether enough attempts have failed, and for long enough. */
+static bool
+is_hopeless(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_state_remote *remote = &node->remote;
+    int64_t lost_ms = state->time_ms - remote->failed_ms;
+
+    /* The daemon of a bundle node is the container's first process: it never restarts. */
+    if (remote->kind == MU_REMOTE_KIND_BUNDLE && remote->attempts > 2 && remote->silences == 0 &&
+        node->state == MU_NODE_STATE_LOST_GRACE) {
+        return true;
+    }
+    return lost_ms >= mu_remotes_timeout_ms(state, node) &&
+           (remote->silences >= SILENCES_MAX ||
+            (remote->attempts > 1 && lost_ms >= MU_STATE_GRACE_MS));
+}
+
 /* Ends an attempt without a link. 'cause' NONE says nothing about the node. */
 static void
 attempt_end(struct mu_apply *apply, struct mu_state_node *node,
@@ -286,11 +303,7 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node,
     }
     if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE && mu_remotes_is_decisive(state)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
-        /* The daemon of a bundle node is the container's first process: it never restarts. */
-        if (remote->silences >= SILENCES_MAX ||
-            (remote->kind == MU_REMOTE_KIND_BUNDLE && remote->attempts > 2 &&
-             remote->silences == 0 && node->state == MU_NODE_STATE_LOST_GRACE) ||
-            (remote->attempts > 1 && state->time_ms - remote->failed_ms >= MU_STATE_GRACE_MS)) {
+        if (is_hopeless(state, node)) {
             give_up(apply, node,
                     mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));
         }

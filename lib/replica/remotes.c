@@ -182,6 +182,41 @@ mu_remotes_reconnect_ms(const struct mu_state *state, const struct mu_state_node
     return interval_ms < RECONNECT_MS_MAX ? interval_ms : RECONNECT_MS_MAX;
 }
 
+static int64_t
+op_timeout_ms(const struct mu_config_op *op)
+{
+    for (uint32_t i = 0; i < op->meta.count; i++) {
+        const struct mu_config_block *block = &op->meta.blocks[i];
+        const char *text = mu_pair_find(block->pairs, block->pairs_count, "timeout");
+        int64_t timeout_ms;
+
+        if (text && !block->rule && mu_text_parse_duration(text, &timeout_ms) >= 0) {
+            return timeout_ms;
+        }
+    }
+    return 0;
+}
+
+int64_t
+mu_remotes_timeout_ms(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_config_node *entry = mu_remotes_find_config(state, node);
+    const struct mu_config_resource *connection;
+
+    if (!entry || entry->remote_kind != MU_REMOTE_KIND_REMOTE) {
+        return 0;
+    }
+    connection = &state->config->resources[entry->connection];
+    for (uint32_t i = 0; i < connection->ops_count; i++) {
+        const struct mu_config_op *op = &connection->ops[i];
+
+        if (op->interval_ms > 0 && !op->is_off && strcmp(op->name, "monitor") == 0) {
+            return op_timeout_ms(op);
+        }
+    }
+    return 0;
+}
+
 /* Returns the name of another node that has or would get the id of ids[count]. */
 static const char *
 rival_find(const struct mu_state *state, const struct mu_config *config, const uint32_t *ids,

@@ -82,6 +82,10 @@ bool mu_remotes_is_lease_open(const struct mu_state_node *node);
 /* Returns the reconnect_interval of the connection of 'node', or 0. */
 int64_t mu_remotes_reconnect_ms(const struct mu_state *state, const struct mu_state_node *node);
 
+/* Returns the timeout that a monitor of the connection of a remote node states itself, or 0. The
+ * node is not given up sooner. */
+int64_t mu_remotes_timeout_ms(const struct mu_state *state, const struct mu_state_node *node);
+
 /* Tells whether the remote nodes of 'config' can get rows; if not, 'err' says why. */
 bool mu_remotes_check_config(const struct mu_state *state, const struct mu_config *config,
                              struct mu_arena *scratch, struct mu_errbuf *err);

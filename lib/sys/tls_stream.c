@@ -256,8 +256,11 @@ connect_finish(struct mu_tls_stream *stream)
     }
     if (error) {
         fail(stream, MU_TLS_FAULT_CONNECT, error);
-    } else {
-        stream->phase = HANDSHAKING;
+        return;
+    }
+    stream->phase = HANDSHAKING;
+    if (stream->handler->connected) {
+        stream->handler->connected(stream->user);
     }
 }
 
@@ -271,7 +274,7 @@ on_ready(void *user, int fd, int events)
     if (stream->phase == CONNECTING) {
         connect_finish(stream);
     }
-    if (stream->phase == HANDSHAKING) {
+    if (stream->phase == HANDSHAKING && !stream->is_freed) {
         handshake_continue(stream);
     }
     /* First, because the last message of a peer says why a write fails. */

@@ -44,6 +44,7 @@ struct mu_tls_stream_handler {
 
     /* Servers only. Returns NONE, NO_KEY or OTHER_NAME. 'identity' is not authenticated yet. */
     enum mu_tls_fault (*find_key)(void *user, const char *identity, struct mu_tls_key *ret_key);
+    void (*connected)(void *user); /* Clients only, optional: the TCP connection is made. */
     void (*opened)(void *user);
     void (*received)(void *user, struct mu_span message);
     void (*drained)(void *user); /* Optional: bytes that had to wait are sent. */
