@@ -54,6 +54,35 @@ class Remote(OnFile):
             with self.subTest(statement):
                 self.refused("configure", *statement.split(), holds=message)
 
+    def test_a_bundle_that_cannot_work_is_refused(self):
+        mount = "storage storage-mapping"
+        self.load(f"primitive power stonith:fence_lab {MONITOR}\n")
+        for settings, message in {
+                "network ip-range-start=10.77.0.300": "expected an IPv4 address",
+                "network ip-range-start=fd00::1": "expected an IPv4 address",
+                "network ip-range-start=10.0.0.1 host-netmask=33": "expected a prefix length",
+                "network port-mapping port=80:8080": "set internal-port",
+                "network port-mapping range=90-80": "expected ports such as",
+                f"{mount} source-dir=srv/web target-dir=/web": "for source-dir: expected",
+                f"{mount} source-dir=/srv target-dir=web": "for target-dir: expected",
+                "promoted-max=1": "promoted-max requires a primitive",
+                "replicas-per-host=2 network port-mapping port=80": "share the mapped ports",
+                "network control-port=3122 primitive power": "is a fence device",
+        }.items():
+            with self.subTest(settings):
+                self.refused("configure", "bundle", "box", "podman", "image=a", *settings.split(),
+                             holds=message)
+
+    def test_a_bundle_keeps_its_ids_and_ports(self):
+        self.load(f"primitive web {DUMMY} {MONITOR}\n"
+                  "bundle box podman image=a network control-port=3122 port-mapping port=53/udp "
+                  "storage storage-mapping source-dir=volume target-dir=/data primitive web\n"
+                  "bundle other podman image=a network port-mapping port=3122\n")
+        self.assertIn('port 3122 is also used by bundle "box"', self.run_tool("verify").stderr)
+        for name in ("box-0", "box-podman-0", "box-clone"):
+            self.refused("configure", "primitive", name, DUMMY, holds="choose another id")
+        self.good("configure", "primitive", "box-1", DUMMY)
+
     def test_mistakes_that_can_run_are_warnings(self):
         self.load(f"primitive power stonith:fence_lab params pcmk_host_list=w1 {MONITOR}\n"
                   f"primitive vm {DUMMY} meta remote-node=guest {MONITOR}\n"

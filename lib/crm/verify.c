@@ -12,6 +12,7 @@
 #include "crm/acl_check.h"
 #include "crm/agent_check.h"
 #include "crm/alert_check.h"
+#include "crm/bundle_check.h"
 #include "crm/lease_check.h"
 #include "crm/opposite_check.h"
 #include "crm/refs.h"
@@ -138,6 +139,7 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
     mu_schedule_check(config, &found);
     mu_acl_check(cib, &found);
     mu_remote_check(config, &found);
+    mu_bundle_check(config, &found);
     for (size_t i = 0; i < found.count; i++) {
         const struct mu_report_message *one = &found.items[i];
 
