@@ -13,6 +13,7 @@
 
 enum {
     REST_FACTOR = 20, /* A child rests so many times longer than it ran. */
+    REST_MAX_MS = 60000, /* On a busy machine a child mostly waits for a processor. */
     REAP_MS = 100,    /* It has answered: is it gone? */
     LOWEST_PRIORITY = 19,
     REFRESH_COST_MAX = 5000, /* Nodes cubed times resources. */
@@ -70,9 +71,9 @@ on_answer(void *user, bool has_answer)
 {
     struct mu_resilience *outlook = user;
     struct mu_instant now = mu_clock_now();
+    int64_t rest_ms = (now.ms - outlook->began.ms) * (int64_t)REST_FACTOR;
 
-    outlook->rest_to = mu_instant_after(
-        now, (now.ms - outlook->began.ms) * (int64_t)REST_FACTOR);
+    outlook->rest_to = mu_instant_after(now, rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
     mu_loop_timer_arm(&outlook->timer, mu_instant_after(now, REAP_MS));
     /* An outdated answer must not replace one of mu_resilience_refresh(). */
     if (has_answer && !outlook->answer.is_current) {
