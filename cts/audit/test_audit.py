@@ -93,6 +93,30 @@ def advice_test(paths):
     return tried > 0 and not wrong
 
 
+def many_remotes_test():
+    """Events that differ only in the remote node are shown once, and nothing is
+    tolerated while the fencing of remote nodes is paused."""
+    with open(f"{HERE}/quorum.xml") as file:
+        cluster = file.read().partition(BEGIN)[0]
+    more = "".join(f'<primitive id="r{number}" class="ocf" provider="pacemaker" '
+                   'type="remote"/>' for number in range(10))
+    cluster = cluster.replace("</resources>", f"{more}</resources>")
+    paused = cluster.replace("<status>", '<status muster-remote-fencing-paused="true">')
+    with tempfile.NamedTemporaryFile("w", prefix="muster-audit-") as file:
+        said = []
+        for text, words in ((cluster, ()), (cluster, ("-v",)), (paused, ())):
+            file.seek(0)
+            file.write(text)
+            file.flush()
+            said.append(told(file.name, "audit", *words))
+    counts = [len(re.findall(r"node r\d is put in standby", one)) for one in said]
+    is_good = (counts[:2] == [1, 10] and said[0].startswith("tolerates 1") and
+               "failure: the fencing of remote nodes is paused" in said[2])
+    if not is_good:
+        print("FAIL many remote nodes: it says\n" + "\n".join(said))
+    return is_good
+
+
 def main():
     words = sys.argv[1:]
     is_update = "--update" in words
@@ -118,6 +142,7 @@ def main():
     if not names:
         failed += not alarm_test()
         failed += not advice_test(paths)
+        failed += not many_remotes_test()
     print(f"{len(paths)} audits, {failed} failed")
     return 1 if failed or not paths else 0
 

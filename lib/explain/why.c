@@ -1280,6 +1280,9 @@ root_find(const struct mu_why *why, uint32_t instance, bool *is_promotion)
             break;
         }
         /* An instance that runs explains more than one that found no node. */
+        if (mu_why_bundle_find_placed(why, instance, *is_promotion) != MU_PLAN_NONE) {
+            return mu_why_bundle_find_placed(why, instance, *is_promotion);
+        }
         for (uint32_t k = 0; k < why->plan->instances_count &&
                              all[part].parent != MU_PLAN_NONE &&
                              part != instance;

@@ -41,3 +41,24 @@ mu_why_bundle_obstacle(const struct mu_why *why, uint32_t instance, uint32_t nod
     return mu_text_make(why->arena, "it runs only inside its replica of bundle %s",
                         config->resources[bundle].id);
 }
+
+uint32_t
+mu_why_bundle_find_placed(const struct mu_why *why, uint32_t instance, bool is_inside)
+{
+    const struct mu_config *config = why->snapshot->config;
+    const struct mu_plan_instance *all = why->plan->instances;
+    uint32_t bundle = all[instance].config;
+    uint32_t inner;
+
+    if (bundle == MU_PLAN_NONE || !config->resources[bundle].bundle) {
+        return MU_PLAN_NONE;
+    }
+    inner = is_inside ? mu_config_bundle_primitive(config, bundle) : MU_CONFIG_NONE;
+    for (uint32_t i = 0; i < why->plan->instances_count; i++) {
+        if (all[i].node != MU_PLAN_NONE && all[i].role_after >= MU_ROLE_STARTED &&
+            (inner == MU_CONFIG_NONE ? all[i].parent == instance : all[i].config == inner)) {
+            return i;
+        }
+    }
+    return MU_PLAN_NONE;
+}

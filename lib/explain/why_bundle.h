@@ -15,4 +15,8 @@ const char *mu_why_bundle_of(const struct mu_why *why, uint32_t instance);
 /* Returns why 'node' is out of the question for 'instance' because of a bundle, or null. */
 const char *mu_why_bundle_obstacle(const struct mu_why *why, uint32_t instance, uint32_t node);
 
+/* If 'instance' is a bundle, returns the first of its containers that will run or, with
+ * 'is_inside', the first such instance of its primitive. Otherwise returns NONE. */
+uint32_t mu_why_bundle_find_placed(const struct mu_why *why, uint32_t instance, bool is_inside);
+
 #endif /* MU_EXPLAIN_WHY_BUNDLE_H */

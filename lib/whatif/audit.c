@@ -11,9 +11,12 @@
 #include "base/vec.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "explain/why_bundle.h"
+#include "model/config_bundle.h"
 #include "model/device.h"
 #include "model/params.h"
 #include "sched/sched.h"
+#include "whatif/audit_bundle.h"
 #include "whatif/fenceable.h"
 #include "whatif/inject.h"
 
@@ -68,16 +71,6 @@ is_tried(const struct mu_audit *audit, uint32_t node, bool is_paired)
                : audit->remotes.is_tried[node] && (!is_paired || audit->remotes.has_pairs);
 }
 
-/* Fence devices and connections are means, and what their loss costs shows in the services. */
-static bool
-is_service(const struct mu_config *config, uint32_t index)
-{
-    const struct mu_config_resource *resource = &config->resources[index];
-
-    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class != MU_AGENT_FENCE &&
-           resource->remote_node == MU_CONFIG_NONE;
-}
-
 static void
 votes_count(struct mu_audit *audit)
 {
@@ -96,6 +89,20 @@ tally_init(struct mu_arena *arena, const struct mu_config *config,
     tally->running = mu_arena_new(arena, uint32_t, config->resources_count + 1);
     tally->promoted =
         mu_arena_new(arena, uint32_t, config->resources_count + 1);
+}
+
+/* A container counts for its bundle too. */
+static void
+tally_add(struct mu_audit_tally *tally, const struct mu_config *config,
+          const struct mu_plan_placement *place)
+{
+    uint32_t bundle = mu_audit_bundle_of_container(config, place->primitive);
+
+    tally->running[place->primitive]++;
+    tally->promoted[place->primitive] += place->role == MU_ROLE_PROMOTED;
+    if (bundle != MU_CONFIG_NONE) {
+        tally->running[bundle]++;
+    }
 }
 
 static bool
@@ -146,7 +153,9 @@ events_make(struct mu_arena *arena, struct mu_audit *audit)
                 *mu_vec_add(arena, &events) =
                     (struct mu_audit_event){MU_AUDIT_DEVICE, i, MU_PLAN_NONE};
             }
-        } else if (audit->tally.running[i] > 0 && is_service(snapshot->config, i)) {
+        } else if (audit->tally.running[i] > 0 &&
+                   (snapshot->config->resources[i].bundle ||
+                    mu_audit_bundle_is_service(snapshot->config, i))) {
             *mu_vec_add(arena, &events) =
                 (struct mu_audit_event){MU_AUDIT_RESOURCE, i, MU_PLAN_NONE};
         }
@@ -201,9 +210,7 @@ mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         const struct mu_plan_placement *place = &audit->plan->after[i];
 
         if (is_up(audit->snapshot, audit->plan, place)) {
-            audit->tally.running[place->primitive]++;
-            audit->tally.promoted[place->primitive] +=
-                place->role == MU_ROLE_PROMOTED;
+            tally_add(&audit->tally, snapshot->config, place);
         }
     }
     events_make(arena, audit);
@@ -448,7 +455,7 @@ recovery_fault(const struct trial *trial)
     return NULL;
 }
 
-/* Where the primitive runs; of several instances, the promoted one. */
+/* Where the primitive runs; of several instances, the promoted one; of a bundle, a container. */
 static const struct mu_plan_placement *
 place_of(const struct mu_audit *audit, uint32_t primitive)
 {
@@ -457,7 +464,10 @@ place_of(const struct mu_audit *audit, uint32_t primitive)
     for (uint32_t i = 0; i < audit->plan->after_count; i++) {
         const struct mu_plan_placement *place = &audit->plan->after[i];
 
-        if (place->primitive == primitive && is_up(audit->snapshot, audit->plan, place) &&
+        if (is_up(audit->snapshot, audit->plan, place) &&
+            (place->primitive == primitive ||
+             mu_audit_bundle_of_container(audit->snapshot->config, place->primitive) ==
+                 primitive) &&
             (!found || place->role > found->role)) {
             found = place;
         }
@@ -574,9 +584,7 @@ trial_tally(struct trial *trial)
 
         if (is_up(trial->snapshot, trial->plan, place) &&
             (!starts_in_vain(trial, place) || runs_on(trial, place))) {
-            trial->tally.running[place->primitive]++;
-            trial->tally.promoted[place->primitive] +=
-                place->role == MU_ROLE_PROMOTED;
+            tally_add(&trial->tally, trial->snapshot->config, place);
         }
     }
 }
@@ -624,6 +632,7 @@ static void
 moves_count(struct trial *trial)
 {
     const struct mu_audit *audit = trial->audit;
+    const struct mu_config *config = trial->snapshot->config;
     uint32_t nodes_count = trial->snapshot->status->nodes_count;
     bool *was_there = mu_arena_new(
         trial->arena, bool,
@@ -641,7 +650,8 @@ moves_count(struct trial *trial)
         const struct mu_plan_placement *place = &trial->plan->after[i];
 
         if (is_up(trial->snapshot, trial->plan, place) && !starts_in_vain(trial, place) &&
-            is_service(trial->snapshot->config, place->primitive) &&
+            (mu_audit_bundle_is_service(config, place->primitive) ||
+             mu_audit_bundle_of_container(config, place->primitive) != MU_CONFIG_NONE) &&
             !was_there[(size_t)place->primitive * nodes_count + place->node]) {
             trial->outcome->moved_count++;
         }
@@ -698,16 +708,27 @@ enum {
     NAMES_MAX = 3,       /* In the line about the whole cluster. */
 };
 
-/* For audit.c: says why 'part' does not run after 'plan', made for
- * 'snapshot'. */
-static const char *
-audit_reason(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-             const struct mu_plan *plan, uint32_t primitive)
+/* Tells whether the reason for 'instance' says what is wrong with 'node'. */
+static bool
+is_named(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
+    return why->plan->nodes_after[node].is_online && !mu_why_node(why, node) &&
+           !mu_why_bundle_obstacle(why, instance, node) && mu_why_not(why, instance, node);
+}
+
+/* Says why 'primitive' does not run after the plan of 'trial'. */
+static const char *
+audit_reason(const struct trial *trial, uint32_t primitive)
+{
+    const struct mu_snapshot *snapshot = trial->snapshot;
+    const struct mu_plan *plan = trial->plan;
     struct mu_text_buffer text;
     const char *reason = NULL;
-    struct mu_why why = {arena, snapshot, plan};
+    struct mu_why why = {trial->arena, snapshot, plan};
     uint32_t instance = unplaced_find(snapshot, plan, primitive, &reason);
+    const struct mu_plan_placement *former = place_of(trial->audit, primitive);
+    /* Among very many nodes, the one that it ran on must not be left out. */
+    uint32_t first = former && !is_voter(snapshot, former->node) ? former->node : MU_PLAN_NONE;
     uint32_t named = 0;
 
     if (is_blocked(plan, primitive)) {
@@ -717,26 +738,24 @@ audit_reason(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     if (instance < plan->instances_count && mu_why_everywhere(&why, instance)) {
         return mu_why_everywhere(&why, instance);
     }
-    mu_text_buffer_init(&text, arena);
+    mu_text_buffer_init(&text, trial->arena);
     mu_text_buffer_add(&text, "no node can run it");
-    for (uint32_t i = 0;
-         instance < plan->instances_count && i < plan->nodes_count; i++) {
-        const char *ban =
-            plan->nodes_after[i].is_online && !mu_why_node(&why, i)
-                ? mu_why_not(&why, instance, i)
-                : NULL;
+    if (first != MU_PLAN_NONE && !plan->nodes_after[first].is_online) {
+        mu_text_buffer_add(&text, "; %s is down", snapshot->status->nodes[first].name);
+        named++;
+    }
+    for (uint32_t k = 0; instance < plan->instances_count && k <= plan->nodes_count; k++) {
+        uint32_t i = k == 0 ? first : k - 1;
 
-        if (!ban) {
-            continue;
+        if ((i != first) == (k > 0) && i != MU_PLAN_NONE && is_named(&why, instance, i) &&
+            ++named <= NODES_NAMED_MAX) {
+            mu_text_buffer_add(&text, "; %s",
+                               mu_why_on_node(&why, i, mu_why_not(&why, instance, i)));
         }
-        if (++named > NODES_NAMED_MAX) {
-            continue;
-        }
-        mu_text_buffer_add(&text, "; %s", mu_why_on_node(&why, i, ban));
     }
     if (named > NODES_NAMED_MAX) {
-        mu_text_buffer_add(&text, "; %u more nodes are not listed",
-                           named - NODES_NAMED_MAX);
+        mu_text_buffer_add(&text, "; %u more %s not listed", named - NODES_NAMED_MAX,
+                           named - NODES_NAMED_MAX == 1 ? "node is" : "nodes are");
     }
     return named > 0 || !reason ? text.data : reason;
 }
@@ -745,6 +764,7 @@ static const char *
 lost_text(struct trial *trial, uint32_t primitive)
 {
     const struct mu_snapshot *snapshot = trial->snapshot;
+    uint32_t bundle = mu_config_bundle_of(snapshot->config, primitive);
 
     if (trial->outcome->resets.count > 0) {
         return trial->outcome->resets.text;
@@ -763,7 +783,11 @@ lost_text(struct trial *trial, uint32_t primitive)
     if (trial->reasons_count++ >= REASONS_MAX) {
         return "no node can run it";
     }
-    return audit_reason(trial->arena, snapshot, trial->plan, primitive);
+    if (bundle != MU_CONFIG_NONE && trial->tally.running[bundle] == 0 &&
+        trial->audit->tally.running[bundle] > 0) {
+        primitive = place_of(trial->audit, bundle)->primitive; /* A container has the reason. */
+    }
+    return audit_reason(trial, primitive);
 }
 
 static void
@@ -791,7 +815,7 @@ services_compare(struct trial *trial)
     const struct mu_config *config = trial->snapshot->config;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (is_service(config, i)) {
+        if (mu_audit_bundle_is_service(config, i)) {
             part_compare(trial, i);
         }
     }
@@ -813,8 +837,7 @@ resets_compare(struct trial *trial)
             is_kept = resets->nodes[k] != place->node;
         }
         if (is_kept) {
-            trial->tally.running[place->primitive]++;
-            trial->tally.promoted[place->primitive] += place->role == MU_ROLE_PROMOTED;
+            tally_add(&trial->tally, trial->snapshot->config, place);
         }
     }
     services_compare(trial);
@@ -1047,7 +1070,7 @@ is_anything_running(const struct mu_audit *audit)
     const struct mu_config *config = audit->snapshot->config;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (is_service(config, i) && audit->tally.running[i] > 0) {
+        if (mu_audit_bundle_is_service(config, i) && audit->tally.running[i] > 0) {
             return true;
         }
     }

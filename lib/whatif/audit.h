@@ -81,7 +81,7 @@ struct mu_audit_outcome {
     struct mu_resets resets; /* The nodes that reset themselves as a result. */
 };
 
-/* How much of each primitive runs, by index into config->resources. */
+/* By index into config->resources: how much of a primitive runs; of a bundle, its containers. */
 struct mu_audit_tally {
     uint32_t *running;  /* Instances. */
     uint32_t *promoted; /* How many of them are. */

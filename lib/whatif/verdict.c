@@ -2,6 +2,7 @@
 #include "whatif/verdict.h"
 
 #include "base/text.h"
+#include "whatif/audit_bundle.h"
 #include "whatif/wanted.h"
 
 enum { SETS_MAX = 130 }; /* Of one size above 2: enough for 9 nodes. */
@@ -15,8 +16,15 @@ mu_verdict_present_fault(struct mu_arena *arena,
     if (!snapshot->is_quorate) {
         return "the cluster has no quorum";
     }
+    if (snapshot->status->is_remote_fencing_paused) {
+        return "the fencing of remote nodes is paused";
+    }
     for (uint32_t i = 0; i < plan->nodes_count; i++) {
-        if (plan->nodes_before[i].is_unclean) {
+        /* A remote node of which a file says nothing is only to be connected. */
+        if (plan->nodes_before[i].is_unclean &&
+            !(snapshot->status->nodes[i].is_remote &&
+              plan->nodes_before[i].unclean_kind == MU_UNCLEAN_UNSEEN &&
+              plan->nodes_after[i].is_online)) {
             return mu_text_make(arena, "%s is unclean",
                                 snapshot->status->nodes[i].name);
         }
@@ -43,12 +51,16 @@ service_fault(struct mu_arena *arena, const struct mu_audit *audit)
         mu_wanted_roles(arena, audit->snapshot, audit->plan);
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (config->resources[i].remote_node != MU_CONFIG_NONE) {
-            continue; /* A remote node that is down is a node less, not a service. */
+        uint32_t bundle = mu_audit_bundle_of_container(config, i);
+        uint32_t counted = bundle == MU_CONFIG_NONE ? i : bundle;
+
+        /* A remote node that is down is a node less, and a replica an instance less. */
+        if (bundle == MU_CONFIG_NONE && !mu_audit_bundle_is_service(config, i)) {
+            continue;
         }
-        if (roles[i] > MU_ROLE_STOPPED && audit->tally.running[i] == 0) {
+        if (roles[i] > MU_ROLE_STOPPED && audit->tally.running[counted] == 0) {
             return mu_text_make(arena, "%s is already down",
-                                config->resources[i].id);
+                                config->resources[counted].id);
         }
         if (roles[i] == MU_ROLE_PROMOTED && audit->tally.promoted[i] == 0) {
             return mu_text_make(arena, "%s has no promoted instance",

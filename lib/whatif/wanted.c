@@ -46,7 +46,13 @@ is_withdrawn(const struct wanted *wanted, struct side side)
 {
     const struct mu_config_resource *one =
         &wanted->config->resources[side.resource];
+    uint32_t clone = one->bundle && side.is_promoted
+                         ? mu_config_bundle_clone(wanted->config, side.resource)
+                         : MU_CONFIG_NONE;
 
+    if (clone != MU_CONFIG_NONE) { /* The other parts are never promoted. */
+        return is_withdrawn(wanted, (struct side){clone, true});
+    }
     for (uint32_t i = 0; i < one->children_count; i++) {
         if (is_withdrawn(wanted, (struct side){one->first_child + i,
                                                side.is_promoted})) {

@@ -20,7 +20,7 @@
 #include "tools/muster/job_look.h"
 #include "whatif/finding_lease.h"
 
-enum { NAMES_MAX = 4, INDENT = 4 };
+enum { NAMES_MAX = 4, INDENT = 4, REMOTES_LISTED_MAX = 8 };
 
 struct report {
     struct mu_tool *tool;
@@ -28,6 +28,7 @@ struct report {
     const struct mu_audit_outcome **order; /* Weakest first. */
     uint32_t count;
     uint32_t folded; /* Events that tell nothing new. */
+    const json_t *shown[2]; /* The last rows about a remote node: its failure, its standby. */
     const struct mu_snapshot *snapshot;
     json_t *jobs; /* That run now; null: none, or a file is looked at. */
     struct mu_findings warnings; /* What no single event shows. */
@@ -147,6 +148,29 @@ is_folded(const struct report *report, uint32_t index)
     }
     return outcome->event.kind == MU_AUDIT_RESOURCE &&
            outcome->level == MU_AUDIT_KEPT;
+}
+
+/* Tells whether the event costs as little as the last one shown did with another of many remote
+ * nodes; if not, notes it as shown. */
+static bool
+is_repeated(struct report *report, uint32_t index)
+{
+    const struct mu_audit *audit = report->run->audit;
+    const struct mu_audit_outcome *outcome = report->run->outcomes[index];
+    const json_t *row = report->run->rows[index];
+    const json_t **shown = &report->shown[outcome->event.kind == MU_AUDIT_MAINTENANCE];
+
+    if (report->tool->is_full || audit->remotes.online <= REMOTES_LISTED_MAX ||
+        (outcome->event.kind != MU_AUDIT_NODE && outcome->event.kind != MU_AUDIT_MAINTENANCE) ||
+        !audit->remotes.is_tried[outcome->event.first] || outcome->level == MU_AUDIT_LOST ||
+        outcome->cause || mu_field_text(row, "advice")) {
+        return false;
+    }
+    if (*shown && json_equal(json_object_get(*shown, "losses"), json_object_get(row, "losses"))) {
+        return true;
+    }
+    *shown = row;
+    return false;
 }
 
 /* Those with the same reason stand together. */
@@ -286,7 +310,7 @@ write_text(struct report *report)
             if (section_of(report, index) != section) {
                 continue;
             }
-            if (is_folded(report, index)) {
+            if (is_folded(report, index) || is_repeated(report, index)) {
                 report->folded++;
                 continue;
             }

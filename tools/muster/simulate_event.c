@@ -388,8 +388,11 @@ place_find(struct mu_simulation *simulation, const char *word,
         return mu_tool_fail(
             tool,
             "cannot simulate a failure of resource \"%s\": it "
-            "is a group or clone; specify one of its primitives",
-            id);
+            "is a %s",
+            id,
+            simulation->snapshot->config->resources[ret_place->primitive].bundle
+                ? "bundle; specify its primitive, or the container of a replica"
+                : "group or clone; specify one of its primitives");
     }
     if (simulation->snapshot->status->nodes_count == 0) {
         return mu_tool_fail(tool,
