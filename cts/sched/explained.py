@@ -13,9 +13,9 @@ import copy
 import datetime
 import itertools
 import re
-from collections.abc import Iterator
 
-from case import Case, Trial, is_negative, is_weak, meta_of, meta_setter, setter, without_number
+import explained_bundles
+from case import is_negative, is_weak, meta_of, meta_setter, setter, without_number
 from decisions import key_of
 
 CAUSES_MAX = 3
@@ -273,33 +273,6 @@ def promoted_kept(case):
     for clone, _ in case.clones():
         if clone.get("id") in kept:
             yield case.edited_each(meta_setter("promoted-max", "9"), clone)
-
-
-# Bundles
-
-def replica_by_trial(case: Case) -> Iterator[Trial]:
-    """The same as by_trial, for the containers of a bundle. Without constraints on the bundle,
-    no host is better than the one that a replica runs on."""
-    moved = {case.top_of(key[1]) for key in case.pacemaker.keys()
-             if key[0] == "stop" and key not in case.muster.keys()}
-    for bundle in case.bundles:
-        name = bundle.get("id")
-        if name in moved:
-            wishes = [one for one in case.constraints("rsc_location") if one.get("rsc") == name]
-            wishes += {link.constraint for link in case.links()
-                       if name in (link.dependent, link.primary)}
-            if wishes:
-                yield case.without(*wishes)
-
-
-def assigned_host(case: Case) -> Iterator[Trial]:
-    """With container-attribute-target=host, the promotion score of a replica is that of the host
-    that it is assigned to. Pacemaker 2.1.5 takes the host that it runs on; later versions do
-    not."""
-    targets = [pair for pair in case.cib.iter("nvpair")
-               if pair.get("name") == "container-attribute-target"]
-    if targets:
-        yield case.without(*targets)
 
 
 # Colocations
@@ -585,10 +558,11 @@ CLASSES = [
     blocked_with_group, inner_member, apart_interleaved, rather_apart,
     cornered, apart_by_role, promoted_wish, by_name_first, chained, knotted,
     full_clone_wish, promoted_group, ordered_twice, no_room_anywhere,
-    group_in_line, incomparable_nodes, replica_by_trial, assigned_host]
+    group_in_line, incomparable_nodes, *explained_bundles.CLASSES]
 # What these are about never changes where anything is placed.
 CLASSES_OF_ACTIONS = [told_by_failure, ordered_gap, pending_on_lost,
-                      partly_promoted, beside_blocked]
+                      partly_promoted, beside_blocked,
+                      *explained_bundles.CLASSES_OF_ACTIONS]
 
 
 def never_done(case):

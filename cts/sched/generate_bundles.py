@@ -9,6 +9,7 @@ import dataclasses
 import xml.etree.ElementTree as ET
 
 import lots
+import more_bundles
 from draft import Draft
 from generate_history import NOW_S, STATES, UUID, digest
 
@@ -16,6 +17,7 @@ DUMMY = {"class": "ocf", "provider": "pacemaker", "type": "Dummy"}
 STATEFUL = {**DUMMY, "type": "Stateful"}
 REMOTE = {**DUMMY, "type": "remote"}
 KEY = "/etc/pacemaker/authkey"
+MORE_SEED_MIN = 250001  # From here on, a cluster gets additions from more_bundles.py.
 
 
 def heartbeat(name: str) -> dict[str, str]:
@@ -30,6 +32,7 @@ class Part:
     params: dict[str, str] = dataclasses.field(default_factory=dict)
     interval_s: int = 0  # Of its monitor; 0: it has none.
     timeout_s: int = 20
+    more: dict[str, str] = dataclasses.field(default_factory=dict)  # For its <lrm_resource>.
 
 
 @dataclasses.dataclass
@@ -81,7 +84,7 @@ class Bundle:
     def connection(self, number: int, host: str) -> Part:
         address = f"{self.network}.{number + 1}" if self.network else host
         return Part(f"{self.id}-{number}", REMOTE, {"addr": address, "port": str(self.port)},
-                    30, 30)
+                    30, 30, {"container": f"{self.id}-{self.runtime}-{number}"})
 
     def inner(self, number: int) -> Part:
         name = f"{self.id}-app" + (f":{number}" if self.per_host > 1 else "")
@@ -154,7 +157,7 @@ class Cluster:
     def record_add(self, part: Part, node: str) -> ET.Element:
         records = self.states[node].find("lrm/lrm_resources")
         assert records is not None
-        return ET.SubElement(records, "lrm_resource", part.agent, id=part.id)
+        return ET.SubElement(records, "lrm_resource", {**part.agent, **part.more}, id=part.id)
 
     def active_add(self, part: Part, node: str, is_promoted: bool, may_fail: bool) -> None:
         record = self.record_add(part, node)
@@ -303,4 +306,9 @@ class Cluster:
 
 
 def generate(seed: int) -> ET.Element:
-    return Cluster(seed).cib
+    cib = Cluster(seed).cib
+    if seed >= MORE_SEED_MIN:
+        at = Draft(cib, lots.Lots(f"more bundles {seed}"), "more")
+        for add in at.lots.some(more_bundles.ADDITIONS, 1, 3):
+            add(at)
+    return cib

@@ -51,7 +51,22 @@ line_cmp(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* What 'plan' is still to do, but for the action 'begun'. */
+/* Tells whether 'action' probes the guest of the container that 'begun' starts. Such a probe is
+ * planned only once the container counts as active. */
+static bool
+is_guest_probe(const struct look *look, const struct mu_action *action,
+               const struct mu_action *begun)
+{
+    uint32_t guest = begun->task != MU_TASK_START || begun->primitive == MU_PLAN_NONE
+                         ? MU_CONFIG_NONE
+                         : look->snapshot->config->resources[begun->primitive].guest_node;
+
+    return guest != MU_CONFIG_NONE && action->task == MU_TASK_MONITOR &&
+           action->op.interval_ms == 0 &&
+           look->snapshot->status->nodes[action->node].config_node == guest;
+}
+
+/* What 'plan' is still to do, once the action 'begun' of the first plan has begun. */
 static struct lines
 lines_make(const struct look *look, const struct mu_plan *plan, uint32_t begun)
 {
@@ -61,7 +76,8 @@ lines_make(const struct look *look, const struct mu_plan *plan, uint32_t begun)
         const struct mu_action *action = &plan->actions[i];
 
         if (action->kind != MU_ACTION_PSEUDO && !action->in_flight &&
-            i != begun) {
+            action != &look->plan->actions[begun] &&
+            !is_guest_probe(look, action, &look->plan->actions[begun])) {
             *mu_vec_add(look->arena, &lines.items) = action_text(look, action);
         }
     }
@@ -235,7 +251,7 @@ begun_check(const struct look *look, uint32_t begun)
     const struct mu_snapshot *now = begin(look, begun);
     const struct mu_plan *again = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
     const struct lines before = lines_make(look, look->plan, begun);
-    const struct lines after = lines_make(look, again, MU_PLAN_NONE);
+    const struct lines after = lines_make(look, again, begun);
     bool is_known = false;
     unsigned shown = 0;
     size_t i = 0;

@@ -7,8 +7,9 @@ usage: properties.py [--worst] [FIRST-LAST | FILE...], in the build folder
 
 With --worst: at what follows when an action fails, or its node is lost meanwhile.
 Without arguments: the conformance cases of tiers 1 and 2 in both ways, and the
-seeds 1-1000 and, for remote nodes, 190001-190100 of generate.py. The scenarios
-look at themselves (run_sched)."""
+seeds 1-1000 and, for remote nodes, 190001-190100 of generate.py; for bundles,
+BUNDLE_SEEDS and the conformance cases named after them. The scenarios look at
+themselves (run_sched)."""
 
 import json
 import os
@@ -28,6 +29,7 @@ CORPUS = os.environ.get("CONFORMANCE",
                         os.path.join(SOURCE, "../shared/conformance"))
 TIER_MAX = 2
 BATCH_COUNT = 500
+BUNDLE_SEEDS = ["200001-200400", "250001-250100"]
 
 
 def exceptions():
@@ -45,7 +47,7 @@ def conformance():
     with open(index, encoding="utf-8") as text:
         return [os.path.join(CORPUS, "xml", test["name"] + ".xml")
                 for test in json.load(text)["tests"]
-                if test["tier"] <= TIER_MAX]
+                if test["tier"] <= TIER_MAX or test["name"].startswith("bundle-")]
 
 
 def batches(words, folder):
@@ -79,7 +81,7 @@ def main():
     if any(word.startswith("-") for word in words):
         print(__doc__, file=sys.stderr)
         return 2
-    rounds = [(program, words or conformance() + ["1-1000", "190001-190100"])]
+    rounds = [(program, words or conformance() + ["1-1000", "190001-190100", *BUNDLE_SEEDS])]
     if len(sys.argv) == 1:
         rounds.append(([PROGRAM, "--worst"], conformance()))
     known = exceptions()

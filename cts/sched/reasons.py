@@ -5,7 +5,8 @@
 usage: reasons.py [FIRST-LAST | FILE...], in the build folder
 
 Without arguments: the scenarios, the conformance cases of tiers 1 and 2 where
-they are at hand, and the seeds 1-100 of generate.py.
+they are at hand, and the seeds 1-100 and, for bundles, 250001-250030 of
+generate.py.
 
 For every instance and node the reasons add up to the score that decided, and
 those for the promotion to the score for that: nothing is left unexplained.
@@ -196,7 +197,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="reasons-") as folder, \
             tempfile.TemporaryDirectory(prefix="reasons-") as seeds:
         words = words or [*scenarios(folder), *properties.conformance(),
-                          "1-100"]
+                          "1-100", "250001-250030"]
         for files in properties.batches(words, seeds):
             for path in files:
                 lines = list(Case(path).problems())

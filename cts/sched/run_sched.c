@@ -470,6 +470,9 @@ agent_of(const char *resource)
     if (strstr(resource, "-podman-")) {
         return "class='ocf' provider='heartbeat' type='podman'";
     }
+    if (strstr(resource, "-ip-192.")) {
+        return "class='ocf' provider='heartbeat' type='IPaddr2'";
+    }
     if (strncmp(resource, "far", strlen("far")) == 0) {
         return "class='ocf' provider='pacemaker' type='remote'";
     }

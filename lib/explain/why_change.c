@@ -80,7 +80,10 @@ difference_add(const struct question *question, const char *name,
     if (is_private(question, name)) {
         return;
     }
-    if (before && now) {
+    if (question->why->snapshot->config->resources[question->resource].is_implied &&
+        strcmp(name, "run_opts") == 0) {
+        mu_text_buffer_add(text, " with the settings of its bundle"); /* It is very long. */
+    } else if (before && now) {
         mu_text_buffer_add(text, " from \"%s\" to \"%s\"", before, now);
     } else {
         mu_text_buffer_add(text, " (%s\"%s\")", before ? "previously " : "",

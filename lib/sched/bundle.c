@@ -226,6 +226,20 @@ mu_bundle_former_container(struct mu_sched *sched, const char *connection)
     return NULL;
 }
 
+const char *
+mu_bundle_removal_cause(struct mu_sched *sched, const struct mu_sched_resource *removed)
+{
+    const char *id =
+        mu_text_make(sched->arena, "%.*s", (int)strcspn(removed->name, ":"), removed->name);
+    uint32_t index = mu_config_find_resource(sched->config, id);
+    uint32_t bundle = index == MU_CONFIG_NONE ? index : mu_config_bundle_of(sched->config, index);
+
+    return bundle == MU_CONFIG_NONE
+               ? "it is no longer in the configuration"
+               : mu_text_make(sched->arena, "the replicas of bundle %s have changed",
+                              sched->config->resources[bundle].id);
+}
+
 static uint32_t
 host_of(const struct mu_sched *sched, uint32_t node, bool is_current)
 {

@@ -28,6 +28,11 @@ void mu_bundle_reserve_nodes(struct mu_sched *sched);
  * The history of a live cluster does not name it. */
 const char *mu_bundle_former_container(struct mu_sched *sched, const char *connection);
 
+/* Returns why 'removed', which is known only from a history, is stopped. The primitive of a bundle
+ * is such a resource in a replica that has been removed, or if its instances get other names. */
+const char *mu_bundle_removal_cause(struct mu_sched *sched,
+                                    const struct mu_sched_resource *removed);
+
 /* Returns the node on which the attributes of 'resource' for 'node' are found: the host of a guest
  * with container-attribute-target=host, else 'node'. The host is the planned one or, with
  * 'is_current', the present one; NONE if there is none. */

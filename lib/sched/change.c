@@ -381,10 +381,10 @@ mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connect
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_status_resource *known;
 
-        if (!mu_state_has_node(connection->known, i) || !is_looked_at(&sched->nodes[i])) {
+        if (!mu_state_has_node(connection->known, i) || !mu_state_is_well(&sched->nodes[i])) {
             continue;
         }
-        if (mu_state_runs_on(connection, i)) {
+        if (mu_state_runs_on(connection, i) && is_looked_at(&sched->nodes[i])) {
             resource_check(sched, connection, i);
         }
         known = mu_history_find(sched->nodes[i].status, connection->name);

@@ -282,6 +282,7 @@ act_on_resource(struct course *course, const struct mu_action *action, bool is_o
 {
     struct mu_status_resource *row = row_get(course, action);
 
+    course->status->nodes[action->node].is_seen = true; /* Else its history would not count. */
     if (is_ok) {
         history_cut(course, row, action);
     }
@@ -361,14 +362,25 @@ connection_act(struct course *course, const struct mu_action *action)
     }
 }
 
+/* A guest comes back in the same plan, and its agents are taken to set their promotion scores
+ * again: otherwise the next plan would demote what this one has promoted. */
 static void
 node_fence(struct course *course, uint32_t index)
 {
     struct mu_status_node *node = &course->status->nodes[index];
+    bool is_guest = node->config_node != MU_CONFIG_NONE &&
+                    course->snapshot->config->nodes[node->config_node].container != MU_CONFIG_NONE;
+    const struct mu_pair *old = node->attributes;
+    uint32_t count = is_guest ? node->attributes_count : 0;
 
     course->nodes[index].items.count = 0;
     node_end(course, index);
     node->is_fenced = node->is_remote;
+    for (uint32_t i = 0; i < count; i++) {
+        if (strncmp(old[i].name, "master-", strlen("master-")) == 0) {
+            mu_inject_set_attribute(course->arena, node, old[i].name, old[i].value);
+        }
+    }
 }
 
 /* A container that stops, unless it has migrated, takes its guest with it. */

@@ -394,7 +394,10 @@ may_pair(const struct mu_colocation *colocation)
     const struct mu_sched_resource *dependent = colocation->dependent;
 
     if (colocation->primary->kind == MU_RESOURCE_BUNDLE) {
-        return colocation->score > 0 && mu_state_has_instances(dependent);
+        /* What is to run with one role must look beyond the replica on its own node. */
+        return colocation->score > 0 && mu_state_has_instances(dependent) &&
+               (colocation->primary_role == MU_ROLE_UNKNOWN ||
+                colocation->dependent_role != MU_ROLE_UNKNOWN);
     }
     return colocation->score > 0 && mu_state_has_instances(dependent) &&
            dependent->traits->is_interleave &&
@@ -403,15 +406,24 @@ may_pair(const struct mu_colocation *colocation)
                 colocation->primary->traits->clone_node_max);
 }
 
+/* Tells whether a replica will have the role that 'colocation' asks of its bundle. */
+static bool
+replica_has_role(const struct mu_sched_resource *container, const struct mu_colocation *colocation)
+{
+    return colocation->primary_role == MU_ROLE_UNKNOWN ||
+           (colocation->primary_role == MU_ROLE_PROMOTED) ==
+               (mu_bundle_role_holder(container)->next_role == MU_ROLE_PROMOTED);
+}
+
 /* Only where the clone will have instances. */
 static void
 nodes_intersect(struct mu_sched *sched, struct mu_sched_resource *dependent,
                 const struct mu_sched_resource *primary,
                 const struct mu_colocation *colocation)
 {
-    bool needs_promoted =
-        primary->kind == MU_RESOURCE_BUNDLE && colocation->primary_role == MU_ROLE_PROMOTED;
-
+    if (dependent->replica && !dependent->is_unassigned) {
+        return; /* Only its role is still open. */
+    }
     for (uint32_t node = 0; node < sched->nodes_count; node++) {
         uint32_t here = mu_bundle_colocated_node(sched, dependent, node);
         bool has_instance = false;
@@ -423,8 +435,7 @@ nodes_intersect(struct mu_sched *sched, struct mu_sched_resource *dependent,
 
             has_instance =
                 where != MU_STATE_NONE && !clone_is_blocked(instance) &&
-                (!needs_promoted ||
-                 mu_bundle_role_holder(instance)->next_role == MU_ROLE_PROMOTED) &&
+                (primary->kind != MU_RESOURCE_BUNDLE || replica_has_role(instance, colocation)) &&
                 mu_colocate_nodes_match(
                     sched, here, mu_bundle_colocated_node(sched, instance, where), colocation);
         }
@@ -433,6 +444,46 @@ nodes_intersect(struct mu_sched *sched, struct mu_sched_resource *dependent,
                          MU_SCORE_TOLD);
         }
     }
+}
+
+/* Tells whether 'colocation' only limits where 'dependent' is promoted. Pacemaker stops an instance
+ * that has no replica beside it even then. */
+static bool
+is_for_promotion(const struct mu_sched_resource *dependent, const struct mu_colocation *colocation)
+{
+    const struct mu_sched_replica *replica = dependent->replica;
+
+    return colocation->primary->kind == MU_RESOURCE_BUNDLE &&
+           colocation->dependent_role == MU_ROLE_PROMOTED &&
+           !(replica && replica->instance == dependent &&
+             replica->container->assigned == MU_STATE_NONE);
+}
+
+const struct mu_colocation *
+mu_instance_find_unmet(struct mu_sched *sched, const struct mu_sched_resource *instance)
+{
+    uint32_t host = mu_bundle_colocated_node(sched, instance, mu_instance_node_of(instance));
+    struct mu_colocations found = {0};
+
+    mu_colocate_this_with(sched, instance, &found);
+    for (size_t i = 0; i < found.list.count; i++) {
+        const struct mu_colocation *colocation = found.list.items[i];
+        const struct mu_sched_resource *bundle = colocation->primary;
+        bool is_met = colocation->score < MU_SCORE_INFINITY || bundle->is_unassigned ||
+                      !is_for_promotion(instance, colocation);
+
+        for (uint32_t k = 0; !is_met && k < bundle->children_count; k++) {
+            const struct mu_sched_resource *container = bundle->children[k];
+
+            is_met = container->assigned != MU_STATE_NONE &&
+                     replica_has_role(container, colocation) &&
+                     mu_colocate_nodes_match(sched, host, container->assigned, colocation);
+        }
+        if (!is_met) {
+            return colocation;
+        }
+    }
+    return NULL;
 }
 
 int32_t
@@ -463,7 +514,7 @@ mu_instance_colocate(struct mu_sched *sched,
         if (partner) {
             return mu_colocate_apply(sched, dependent, partner, colocation);
         }
-        if (colocation->score >= MU_SCORE_INFINITY) {
+        if (colocation->score >= MU_SCORE_INFINITY && !is_for_promotion(dependent, colocation)) {
             (void)mu_assign_node(sched, dependent, MU_STATE_NONE, true, true);
         }
         return 0;

@@ -37,6 +37,11 @@ struct mu_sched_resource *mu_instance_find_colocated(struct mu_sched *sched,
                                                      struct mu_sched_resource *clone,
                                                      enum mu_role role);
 
+/* Returns a mandatory colocation with a bundle that forbids to promote 'instance' where it is
+ * placed, or null. Scores cannot tell: they only favor the instance beside the right replica. */
+const struct mu_colocation *mu_instance_find_unmet(struct mu_sched *sched,
+                                                   const struct mu_sched_resource *instance);
+
 /* Binds 'dependent' to the instances of the clone or bundle 'primary'. Returns what that
  * adds to what speaks for its promotion. */
 int32_t mu_instance_colocate(struct mu_sched *sched,

@@ -580,6 +580,7 @@ static void
 threshold_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
                 uint32_t node)
 {
+    struct mu_plan_reason reason = {.kind = MU_REASON_THRESHOLD, .other = resource->index};
     struct mu_sched_resource *banned;
     int64_t last_ms = 0;
 
@@ -594,16 +595,16 @@ threshold_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     /* Instances of an anonymous clone cannot be told apart: one that fails
      * too often on a node speaks for all. */
     banned = resource->is_unique ? resource : mu_state_top(resource);
-    mu_score_give(
-        sched, banned, node, -MU_SCORE_INFINITY,
-        &(struct mu_plan_reason){
-            .kind = MU_REASON_THRESHOLD,
-            .other = resource->index,
-            .numbers = {mu_failure_count(sched, resource, node, true, &last_ms),
-                        resource->traits->migration_threshold},
-            .until_ms = resource->failure_timeout_ms > 0 && last_ms > 0
-                            ? last_ms + resource->failure_timeout_ms
-                            : 0});
+    reason.numbers[0] = mu_failure_count(sched, resource, node, true, &last_ms);
+    reason.numbers[1] = resource->traits->migration_threshold;
+    if (resource->failure_timeout_ms > 0 && last_ms > 0) {
+        reason.until_ms = last_ms + resource->failure_timeout_ms;
+    }
+    mu_score_give(sched, banned, node, -MU_SCORE_INFINITY, &reason);
+    /* A container cannot run without its address. */
+    if (resource->replica && resource->replica->address == resource) {
+        mu_score_give(sched, resource->replica->container, node, -MU_SCORE_INFINITY, &reason);
+    }
 }
 
 /* One reason covers all nodes: one for each would make a status cost resources times nodes. */

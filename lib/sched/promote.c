@@ -237,10 +237,49 @@ locations_add(struct mu_sched *sched, struct mu_sched_resource *instance,
     }
 }
 
+/* With 'is_settled' the instance is promoted whatever they say. A colocation with instances can
+ * also take its node from it. */
+static void
+colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool is_settled)
+{
+    struct mu_colocations found = {0};
+
+    mu_colocate_this_with(sched, instance, &found);
+    for (size_t i = 0; i < found.list.count; i++) {
+        const struct mu_colocation *colocation = found.list.items[i];
+        int32_t before = instance->promotion_own;
+        bool was_placed = mu_instance_node_of(instance) != MU_STATE_NONE;
+        int32_t added = mu_colocate_apply(sched, instance, colocation->primary, colocation);
+        struct mu_plan_reason reason = {.kind = MU_REASON_COLOCATION,
+                                        .is_apart = colocation->score < 0,
+                                        .source = colocation->id,
+                                        .numbers = {(int32_t)colocation->primary_role},
+                                        .other = colocation->primary->index,
+                                        .other_node = colocation->primary->assigned};
+
+        instance->promotion_own = mu_score_add(before, added);
+        if (instance->children_count > 0) {
+            instance->children[0]->promotion_own =
+                mu_score_add(instance->children[0]->promotion_own, added);
+        }
+        if (before != instance->promotion_own && !is_settled) {
+            promotion_note(sched, instance,
+                           mu_state_is_infinite(instance->promotion_own)
+                               ? instance->promotion_own
+                               : instance->promotion_own - before,
+                           &reason);
+        }
+        if (was_placed && mu_instance_node_of(instance) == MU_STATE_NONE) {
+            reason.node = MU_STATE_NONE;
+            reason.score = -MU_SCORE_INFINITY;
+            mu_explain_note(sched, instance, &reason);
+        }
+    }
+}
+
 static void
 promotion_own_set(struct mu_sched *sched, struct mu_sched_resource *instance)
 {
-    struct mu_colocations found = {0};
     uint32_t node = mu_instance_node_of(instance);
     enum mu_role next_role = mu_order_state_of(instance, false);
     bool is_set = false;
@@ -277,32 +316,7 @@ promotion_own_set(struct mu_sched *sched, struct mu_sched_resource *instance)
     }
     locations_add(sched, instance, instance, node);
     locations_add(sched, instance, instance->parent, node);
-    mu_colocate_this_with(sched, instance, &found);
-    for (size_t i = 0; i < found.list.count; i++) {
-        const struct mu_colocation *colocation = found.list.items[i];
-        int32_t before = instance->promotion_own;
-        int32_t added =
-            mu_colocate_apply(sched, instance, colocation->primary, colocation);
-
-        instance->promotion_own = mu_score_add(before, added);
-        if (instance->children_count > 0) {
-            instance->children[0]->promotion_own =
-                mu_score_add(instance->children[0]->promotion_own, added);
-        }
-        promotion_note(sched, instance,
-                       mu_state_is_infinite(instance->promotion_own)
-                           ? instance->promotion_own
-                           : instance->promotion_own - before,
-                       &(struct mu_plan_reason){
-                           .kind = before == instance->promotion_own
-                                       ? MU_REASON_NONE
-                                       : MU_REASON_COLOCATION,
-                           .is_apart = colocation->score < 0,
-                           .source = colocation->id,
-                           .numbers = {(int32_t)colocation->primary_role},
-                           .other = colocation->primary->index,
-                           .other_node = colocation->primary->assigned});
-    }
+    colocations_add(sched, instance, next_role == MU_ROLE_PROMOTED);
     instance->promotion = next_role == MU_ROLE_PROMOTED
                               ? MU_SCORE_INFINITY
                               : instance->promotion_own;
@@ -558,6 +572,25 @@ next_promoted(struct mu_sched_resource *resource)
     }
 }
 
+/* Tells whether a colocation with a bundle keeps 'instance' from being promoted, and notes it. */
+static bool
+is_barred(struct mu_sched *sched, struct mu_sched_resource *instance)
+{
+    const struct mu_colocation *unmet =
+        instance->is_managed ? mu_instance_find_unmet(sched, instance) : NULL;
+
+    if (unmet) {
+        instance->promotion = -MU_SCORE_INFINITY;
+        promotion_note(sched, instance, -MU_SCORE_INFINITY,
+                       &(struct mu_plan_reason){.kind = MU_REASON_COLOCATION,
+                                                .source = unmet->id,
+                                                .numbers = {(int32_t)unmet->primary_role},
+                                                .other = unmet->primary->index,
+                                                .other_node = MU_STATE_NONE});
+    }
+    return unmet != NULL;
+}
+
 static void
 role_set(struct casting *casting, struct mu_sched_resource *instance)
 {
@@ -566,12 +599,15 @@ role_set(struct casting *casting, struct mu_sched_resource *instance)
     uint32_t node = MU_STATE_NONE;
     bool is_counted = stays_promoted(instance);
 
-    score_note(casting->sched, instance);
     if (instance->promotion >= 0 &&
         (is_counted || casting->count < clone->traits->promoted_max ||
          !clone->is_managed)) {
         node = promotable_on(casting, instance);
     }
+    if (node != MU_STATE_NONE && is_barred(casting->sched, instance)) {
+        node = MU_STATE_NONE;
+    }
+    score_note(casting->sched, instance);
     if (node == MU_STATE_NONE ||
         (instance->role < MU_ROLE_PROMOTED && !sched->is_quorate &&
          sched->quorum_policy == MU_QUORUM_FREEZE)) {

@@ -102,9 +102,11 @@ derived_judge(struct mu_sched *sched, struct mu_sched_node *node)
     const struct mu_sched_resource *connection = node->connection;
     const struct mu_sched_resource *container = connection->container;
     const struct mu_sched_node *host = unclean_host(sched, connection);
+    const struct mu_sched_node *under = container ? unclean_host(sched, container) : NULL;
 
     node->is_online = false;
-    if (container && container->is_failed) {
+    /* A host whose loss is stated, as in a simulation, cannot come back by a new connection. */
+    if (container && (container->is_failed || (under && under->is_live))) {
         node->needs_reset = true;
         return;
     }
@@ -225,6 +227,26 @@ mu_remote_reset(struct mu_sched *sched, struct mu_sched_resource *connection)
     }
 }
 
+/* The node was judged before its container was known. If it cannot be asked to stop what it runs,
+ * the stop of the container does that. */
+static void
+former_guest_link(struct mu_sched *sched, const struct mu_sched_resource *connection)
+{
+    struct mu_sched_node *node = &sched->nodes[connection->remote_node];
+    struct mu_sched_resource *container = connection->container;
+
+    container->guest_node = node->index;
+    node->is_guest = true;
+    if (container->is_managed && (container->running_on.count > 0 || node->running.count > 0) &&
+        node->status->remote_state != MU_REMOTE_STATE_DOWN &&
+        (container->is_failed || unclean_host(sched, container) ||
+         (connection->is_failed && !node->is_online))) {
+        node->is_online = false;
+        node->needs_reset = true;
+        container->is_failed = true;
+    }
+}
+
 /* What has left the configuration is still stopped before what it is in. */
 static void
 former_containers_link(struct mu_sched *sched)
@@ -238,8 +260,7 @@ former_containers_link(struct mu_sched *sched)
         }
         container_link(sched, resource, sched->resources.items[found]);
         if (resource->container && resource->remote_node != MU_STATE_NONE) {
-            resource->container->guest_node = resource->remote_node;
-            sched->nodes[resource->remote_node].is_guest = true;
+            former_guest_link(sched, resource);
         }
     }
 }

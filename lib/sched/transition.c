@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/bundle_plan.h"
 #include "sched/clone.h"
 #include "sched/explain.h"
@@ -190,7 +191,7 @@ stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
     }
     if (resource->is_removed) {
         return resource->config == MU_STATE_NONE
-                   ? "it is no longer in the configuration"
+                   ? mu_bundle_removal_cause(sched, resource)
                    : NULL; /* An instance too many: its place tells. */
     }
     if (where->is_standby_on_fail) {
@@ -211,6 +212,11 @@ stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
     if (where->is_shutting_down) {
         return mu_text_make(sched->arena, "node %s is shutting down",
                             where->name);
+    }
+    if ((resource->is_failed || resource->must_restart) && !resource->failed_op &&
+        resource->guest_node != MU_STATE_NONE) {
+        return mu_text_make(sched->arena, "node %s, which runs in it, must be recovered",
+                            sched->nodes[resource->guest_node].name);
     }
     if (resource->is_failed) {
         return failure_text(sched, resource);
