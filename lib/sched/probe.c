@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/fence.h"
 #include "sched/instance.h"
@@ -177,6 +178,15 @@ resource_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
     return false;
 }
 
+/* A replica that has left the configuration ran only the primitive of its bundle, and the
+ * agents of other resources would fail in its container. */
+static bool
+is_former_replica(struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return node->is_live && node->connection && node->connection->is_removed &&
+           mu_bundle_former_container(sched, node->connection->id);
+}
+
 void
 mu_probe_run(struct mu_sched *sched)
 {
@@ -195,7 +205,7 @@ mu_probe_run(struct mu_sched *sched)
             mu_node_state_set_unreachable(sched, i);
         }
         if (!node->is_online || node->is_unclean || !node->discovers || node->is_held ||
-            is_not_waited_for(sched, node) ||
+            is_not_waited_for(sched, node) || is_former_replica(sched, node) ||
             !sched->options->enable_startup_probes) {
             continue;
         }
