@@ -23,6 +23,11 @@ machine_act(struct mu_sim *sim, uint32_t machine, const char *what)
         mu_sim_remote_cut(sim, machine, 0, 0);
     } else if (strcmp(what, "break") == 0) {
         mu_sim_link_break(sim, machine);
+    } else if (strcmp(what, "fence") == 0) {
+        struct mu_event event = {
+            .request = {.type = MU_REQUEST_FENCE, .node = sim->remotes.machines[machine].name}};
+
+        return mu_sim_client_ask(sim, 1, &event) != NULL;
     } else if (strcmp(what, "slow") == 0) {
         sim->remotes.machines[machine].stop_us = SLOW_US;
     } else {

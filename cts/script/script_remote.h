@@ -9,6 +9,7 @@
  *   remote NAME cut|heal     no member can reach the machine; all can
  *   remote NAME only NODE    only that member can reach it
  *   remote NAME break        its connections are reset
+ *   remote NAME fence        a client of n1 asks for its fencing
  *   remote NAME slow         a stop takes 90 s there
  *   plant SERVICE MACHINE    the service runs there, unknown to the cluster
  *   attribute NODE NAME VALUE

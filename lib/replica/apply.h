@@ -96,6 +96,8 @@ void mu_apply_ask_members(struct mu_state *state, bool is_new_epoch);
 void mu_apply_stored(struct mu_apply *apply, const struct mu_body_stored *body);
 /* Raises the fail count of 'op' on a node. */
 void mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_op op);
+/* If a stop of 'resource' recovers a replica that has crashed, records that as a failure. */
+void mu_apply_count_crash(struct mu_apply *apply, uint32_t node_id, const char *resource);
 void mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body);
 /* Ends an operation that something else cannot wait for: it has said nothing. A
  * recurring one is repeated by its node. */

@@ -8,6 +8,7 @@
 #include "model/names.h"
 #include "replica/apply_link.h"
 #include "replica/fence.h"
+#include "replica/guest_record.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -37,6 +38,7 @@ mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const c
 static void
 guest_down(struct mu_apply *apply, struct mu_state_node *guest, const char *why)
 {
+    mu_guest_record_fencing(apply, guest, why);
     mu_apply_remote_down(apply, guest, why);
     guest->attributes_count = 0;
     guest->remote.retry_ms = 0;
@@ -56,7 +58,7 @@ mu_apply_remote_stopped(struct mu_apply *apply, const char *resource)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
         const char *container =
-            node->state != MU_NODE_STATE_DOWN ? mu_remotes_find_container(state, node) : NULL;
+            mu_guest_record_is_open(node) ? mu_remotes_find_container(state, node) : NULL;
 
         if (container && strcmp(container, resource) == 0 &&
             !mu_safety_may_run(state, container, node)) {
@@ -94,7 +96,7 @@ guests_settle(struct mu_apply *apply)
 
     for (uint32_t i = 0; state->is_quorate && i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
-        const char *container = node->executor_id == 0 && node->state != MU_NODE_STATE_DOWN
+        const char *container = node->executor_id == 0 && mu_guest_record_is_open(node)
                                     ? mu_remotes_find_container(state, node)
                                     : NULL;
 
@@ -119,7 +121,7 @@ mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node)
     for (uint32_t i = 0; may_host && state->remotes_count > 0 && i < state->nodes_count; i++) {
         struct mu_state_node *guest = &state->nodes[i];
         const char *container =
-            guest->state != MU_NODE_STATE_DOWN ? mu_remotes_find_container(state, guest) : NULL;
+            mu_guest_record_is_open(guest) ? mu_remotes_find_container(state, guest) : NULL;
         const struct mu_state_history *last =
             container ? mu_evidence_find_last(state, node->id, container) : NULL;
 

@@ -12,6 +12,7 @@
 #include "replica/apply_link.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
+#include "replica/guest_record.h"
 #include "replica/runner.h"
 
 static enum mu_op_status
@@ -286,6 +287,16 @@ success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t
 }
 
 void
+mu_apply_count_crash(struct mu_apply *apply, uint32_t node_id, const char *resource)
+{
+    struct mu_state_history entry;
+
+    if (mu_guest_record_find_crash(apply->state, node_id, resource, &entry)) {
+        failure_write(apply, &entry);
+    }
+}
+
+void
 mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
 {
     struct mu_state *state = apply->state;
@@ -318,6 +329,10 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     mu_state_remove_pending_op(state, body->op_id);
     if (node && flight.task != MU_TASK_NOTIFY && flight.op.interval_ms == 0 &&
         mu_apply_moves_doubt(state, node, flight.op.resource)) {
+        mu_apply_touch(apply);
+    }
+    if (flight.task == MU_TASK_STOP &&
+        mu_guest_record_has_failed(state, flight.node_id, flight.op.resource)) {
         mu_apply_touch(apply);
     }
     if (mark.is_reload) {

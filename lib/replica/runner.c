@@ -469,6 +469,9 @@ release_resource(struct mu_apply *apply, uint32_t index)
         state->held_count++;
         return;
     }
+    if (action->task == MU_TASK_STOP) {
+        mu_apply_count_crash(apply, action->node_id, action->op.resource);
+    }
     if (action->task == MU_TASK_STOP || action->task == MU_TASK_MIGRATE_TO) {
         filter.recurring_only = true;
         filter.interval_ms = -1;

@@ -156,6 +156,8 @@ stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
     if (container && container->is_managed &&
         (container->is_failed || unclean_host(sched, container))) {
         node->needs_reset = true;
+    } else if (container && container->is_managed && mu_node_state_is_to_end(sched, node->index)) {
+        mu_node_state_set_requested(sched, node->index);
     } else if (state == MU_REMOTE_STATE_UNCLEAN && may_recover(sched, node)) {
         mu_node_state_set_unreachable(sched, node->index);
     } else if (state == MU_REMOTE_STATE_ONLINE) {
