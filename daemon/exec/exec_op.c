@@ -286,13 +286,17 @@ command_make(struct mu_exec_op *op, struct mu_agent_command *ret_command,
                                        .request = &request,
                                        .action = mu_exec_ocf_action(op),
                                        .marker = op->record.marker};
+    int error;
 
     switch (op->request.agent_class) {
     case MU_AGENT_OCF:
         if (mu_exec_replica_prepare(context.arena, op->exec->config.run_folder, &request, err)) {
             return -EIO;
         }
-        return mu_agent_ocf_command(&context, ret_command, err);
+        error = mu_agent_ocf_command(&context, ret_command, err);
+        return error ? error
+                     : mu_exec_replica_check_runtime(context.arena, &request, ret_command->envp,
+                                                     err);
     case MU_AGENT_LSB:
     case MU_AGENT_SERVICE:
         return mu_agent_lsb_command(&context, ret_command, err);

@@ -15,6 +15,8 @@
 
 /* In the image, which has the package's paths whatever the prefix of this host is. */
 #define DAEMON_PATH "/usr/sbin/muster-remoted"
+/* What the shell library of the agents adds to their PATH. */
+#define OCF_PATH "/sbin:/bin:/usr/sbin:/usr/bin"
 
 static int
 key_store(const char *path, const struct mu_exec_request *request, struct mu_errbuf *err)
@@ -52,6 +54,44 @@ options_make(struct mu_arena *arena, const char *options, const char *path)
     }
     mu_text_buffer_add(&text, "%s -v %s:" MU_REMOTE_KEY_PATH ":ro", options, path);
     return text.data;
+}
+
+static bool
+is_in_path(struct mu_arena *arena, const char *program, const char *path)
+{
+    while (*path) {
+        size_t length = strcspn(path, ":");
+
+        if (access(mu_text_make(arena, "%.*s/%s", (int)length, path, program), X_OK) == 0) {
+            return true;
+        }
+        path += length + (path[length] == ':');
+    }
+    return false;
+}
+
+int
+mu_exec_replica_check_runtime(struct mu_arena *arena, const struct mu_exec_request *request,
+                              char *const *envp, struct mu_errbuf *err)
+{
+    static const char variable[] = "PATH=";
+    bool is_found;
+
+    if (strcmp(request->op.name, "monitor") != 0 || request->op.interval_ms > 0 ||
+        !mu_text_equal_or_null(request->provider, "heartbeat") ||
+        !mu_text_equal_or_null(request->type, "podman")) {
+        return 0;
+    }
+    is_found = is_in_path(arena, "podman", OCF_PATH);
+    for (; !is_found && *envp; envp++) {
+        is_found = strncmp(*envp, variable, strlen(variable)) == 0 &&
+                   is_in_path(arena, "podman", *envp + strlen(variable));
+    }
+    if (!is_found) {
+        mu_errbuf_set(err, "podman is not installed");
+        return -ENOENT;
+    }
+    return 0;
 }
 
 int

@@ -20,4 +20,11 @@
 MU_NODISCARD int mu_exec_replica_prepare(struct mu_arena *arena, const char *run_directory,
                                          struct mu_exec_request *request, struct mu_errbuf *err);
 
+/* Returns -ENOENT with a message if 'request' probes a podman container, and an agent with the
+ * environment 'envp' would not find podman; else 0. That agent would report a failed container,
+ * and the cluster would restart the container where it really runs. */
+MU_NODISCARD int mu_exec_replica_check_runtime(struct mu_arena *arena,
+                                               const struct mu_exec_request *request,
+                                               char *const *envp, struct mu_errbuf *err);
+
 #endif /* MU_DAEMON_EXEC_EXEC_REPLICA_H */
