@@ -101,6 +101,20 @@ disks_build(const struct mu_host_facts_context *context)
     return disks;
 }
 
+/* The bridge of a container runtime or of libvirt has the same address on every host. */
+static bool
+is_local_bridge(const char *name)
+{
+    static const char *const prefixes[] = {"cni-podman", "podman", "docker", "virbr"};
+
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Addresses that anybody could want to reach. */
 static json_t *
 addresses_build(void)
@@ -116,7 +130,7 @@ addresses_build(void)
         const struct sockaddr_in *four = (const void *)one->ifa_addr;
         const struct sockaddr_in6 *six = (const void *)one->ifa_addr;
 
-        if (!one->ifa_addr || (one->ifa_flags & IFF_LOOPBACK)) {
+        if (!one->ifa_addr || (one->ifa_flags & IFF_LOOPBACK) || is_local_bridge(one->ifa_name)) {
             continue;
         }
         if ((four->sin_family == AF_INET &&
