@@ -2,8 +2,11 @@
 /* Takes what a remote node sends. The node is not trusted: it can answer only what it was asked on
  * this link, and any violation closes the link. */
 
+#include <string.h>
+
 #include "base/text.h"
 #include "node/core_private.h"
+#include "replica/remotes.h"
 
 enum {
     /* Per second. */
@@ -60,6 +63,27 @@ opened(struct mu_core *core, struct mu_core_link *link, const char *cluster)
                                                                   .op_id = link->number.op_id}}});
 }
 
+/* The adapter's remedy, after the semicolon, is for a machine. A replica has no systemd. */
+static const char *
+closed_text(struct mu_core *core, const struct mu_core_link *link,
+            const struct mu_event_link *event)
+{
+    const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+    const struct mu_config_node *entry = node ? mu_remotes_find_config(&core->state, node) : NULL;
+    const char *text = event->text ? event->text : "the connection was closed";
+    const struct mu_config_resource *container;
+
+    if (!entry || entry->remote_kind != MU_REMOTE_KIND_BUNDLE ||
+        (event->fault != MU_LINK_FAULT_REFUSED && event->fault != MU_LINK_FAULT_HANGUP)) {
+        return text;
+    }
+    container = &core->state.config->resources[entry->container];
+    return mu_text_make(&core->scratch,
+                        "%.*s; the container must run muster-remoted; run \"%s logs %s\" on its "
+                        "host",
+                        (int)strcspn(text, ";"), text, container->type, container->id);
+}
+
 static void
 closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event_link *event)
 {
@@ -68,7 +92,7 @@ closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event_li
                                                                          : MU_LINK_CAUSE_CLOSED;
 
     link->id = 0;
-    mu_links_lose(core, link, cause, event->text ? event->text : "the connection was closed");
+    mu_links_lose(core, link, cause, closed_text(core, link, event));
 }
 
 static void
