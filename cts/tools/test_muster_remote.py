@@ -83,6 +83,15 @@ class Remote(OnFile):
             self.refused("configure", "primitive", name, DUMMY, holds="choose another id")
         self.good("configure", "primitive", "box-1", DUMMY)
 
+    def test_commands_on_a_part_of_a_bundle_name_the_alternative(self):
+        self.load(f"node alpha\nprimitive web {DUMMY} {MONITOR}\n"
+                  "bundle box podman image=a replicas=2 network control-port=3122 primitive web\n")
+        for part in ("box:1", "box-1", "box-podman-1"):
+            self.refused("resource", "stop", part, holds="muster node fence box-N")
+        for verb in ("ban", "move"):
+            self.refused("resource", verb, "web", "box-1", holds="muster node standby box-1")
+        self.good("resource", "ban", "box", "alpha")
+
     def test_mistakes_that_can_run_are_warnings(self):
         self.load(f"primitive power stonith:fence_lab params pcmk_host_list=w1 {MONITOR}\n"
                   f"primitive vm {DUMMY} meta remote-node=guest {MONITOR}\n"

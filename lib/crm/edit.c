@@ -559,7 +559,8 @@ place_begin(struct mu_edit *edit, const struct mu_edit_place *place,
         return mu_workspace_missing(&edit->workspace, NULL, "resource",
                                     place->resource);
     }
-    if (!mu_edit_node_get(edit, place->node, &r)) {
+    r = mu_edit_node_refuse_replica(edit, place->node);
+    if (r || !mu_edit_node_get(edit, place->node, &r)) {
         return r;
     }
     if (place->until && !mu_doc_can_hold(place->until)) {

@@ -23,6 +23,21 @@ connected_find(struct mu_edit *edit, const char *uname)
     return node && node->connection != MU_CONFIG_NONE ? node : NULL;
 }
 
+int
+mu_edit_node_refuse_replica(struct mu_edit *edit, const char *uname)
+{
+    const struct mu_config_node *node = connected_find(edit, uname);
+
+    if (!node || node->remote_kind != MU_REMOTE_KIND_BUNDLE) {
+        return 0;
+    }
+    return mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE, NULL,
+                           "node \"%.80s\" is a replica of a bundle; specify the node that runs "
+                           "its container, or run \"muster node standby %.80s\" to stop the "
+                           "resource inside",
+                           uname, uname);
+}
+
 struct mu_doc_element *
 mu_edit_node_get(struct mu_edit *edit, const char *uname, int *ret_result)
 {

@@ -46,4 +46,7 @@ struct mu_doc_element *mu_edit_set_add(struct mu_edit *edit,
                                        struct mu_doc_element *object,
                                        const char *tag);
 
+/* Fails if 'uname' is a bundle node, on which no move or ban would have an effect. */
+int mu_edit_node_refuse_replica(struct mu_edit *edit, const char *uname);
+
 #endif /* MU_CRM_EDIT_PRIVATE_H */

@@ -124,7 +124,8 @@ mu_report_suggest(struct mu_report *report, const char *word,
     const char *nearest = mu_report_nearest(word, candidates, count);
 
     mu_assert(report->count > 0);
-    if (nearest) {
+    /* An object of another kind can have exactly this name. */
+    if (nearest && strcmp(nearest, word) != 0) {
         struct mu_report_message *message = &report->items[report->count - 1];
         uint32_t code = stranger_find(word);
 

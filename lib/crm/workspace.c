@@ -321,8 +321,11 @@ bundle_of_part(struct mu_workspace *workspace, const char *name)
 {
     char *id = mu_arena_strdup(workspace->arena, name);
 
-    for (char *dash = strrchr(id, '-'); dash; dash = strrchr(id, '-')) {
-        *dash = '\0';
+    for (size_t at = strlen(id); at-- > 0;) {
+        if (id[at] != '-' && id[at] != ':') {
+            continue;
+        }
+        id[at] = '\0';
         if (mu_doc_is(mu_workspace_find(workspace, id), "bundle")) {
             return id;
         }
@@ -342,8 +345,9 @@ mu_workspace_missing(struct mu_workspace *workspace, const struct mu_word *word,
     if (bundle) {
         return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
                                "resource \"%.80s\" not found in the configuration: the parts of "
-                               "a bundle are implied; specify the bundle \"%.80s\"",
-                               name, bundle);
+                               "a bundle are implied; specify the bundle \"%.80s\", or restart "
+                               "one replica with \"muster node fence %.80s-N\"",
+                               name, bundle, bundle);
     }
     r = mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
                         "%s \"%.80s\" not found%s", what, name,

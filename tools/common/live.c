@@ -67,11 +67,19 @@ mu_live_has_place(const char *names, const char *name)
 }
 
 const char *
+mu_live_placed_kind(const json_t *status, const char *id)
+{
+    const json_t *entry = mu_live_resource(status, id);
+
+    return mu_field_is(entry, "kind", "bundle") || mu_field_is(entry, "kind", "replica")
+               ? "replica"
+               : "primitive";
+}
+
+const char *
 mu_live_places(struct mu_tool *tool, const json_t *status, const char *id)
 {
-    /* A bundle is on the hosts of its replicas, not on the nodes inside them. */
-    const char *kind =
-        mu_field_is(mu_live_resource(status, id), "kind", "bundle") ? "replica" : "primitive";
+    const char *kind = mu_live_placed_kind(status, id);
     struct mu_text_buffer text;
     const json_t *one;
     size_t i;
@@ -124,6 +132,23 @@ mu_live_reason(const json_t *status, const char *id)
     return reason;
 }
 
+/* The promoted role of a bundle is moved by a constraint on its primitive. */
+static bool
+is_in_bundle(const json_t *status, const char *id, const json_t *bundle)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        if (mu_field_is(bundle, "kind", "bundle") && mu_live_is_below(status, one, id) &&
+            mu_live_is_below(status, one, mu_field_text(bundle, "id"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 mu_live_is_intended(const json_t *status, const char *kind, const char *id)
 {
@@ -137,8 +162,8 @@ mu_live_is_intended(const json_t *status, const char *kind, const char *id)
 
         if (resource && mu_field_is(one, "kind", kind) &&
             mu_field_is_true(one, "once") &&
-            (strcmp(resource, id) == 0 ||
-             mu_live_is_below(status, entry, resource))) {
+            (strcmp(resource, id) == 0 || mu_live_is_below(status, entry, resource) ||
+             is_in_bundle(status, resource, entry))) {
             return true;
         }
     }

@@ -51,4 +51,8 @@ MU_NODISCARD int mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
                               mu_live_enough *is_enough, void *context,
                               json_t **ret_status, bool *ret_is_enough);
 
+/* Returns the kind of the entries below 'id' whose nodes tell where it runs: a bundle is on the
+ * hosts of its replicas, not on the nodes inside them. */
+const char *mu_live_placed_kind(const json_t *status, const char *id);
+
 #endif /* MU_TOOLS_COMMON_LIVE_H */

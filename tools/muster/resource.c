@@ -196,10 +196,12 @@ mu_muster_resource_fail(struct mu_tool *tool, int argc, char **argv)
     return code ? code : mu_client_settle(tool);
 }
 
-/* Returns where the primitives in 'id' run, or null if it is unknown. */
+/* Returns where the primitives in 'id' run, or null if it is unknown. A bundle runs on the hosts
+ * of its replicas. */
 static json_t *
 locations_build(const json_t *status, const char *id)
 {
+    const char *kind = mu_live_placed_kind(status, id);
     json_t *locations = NULL;
     const json_t *one;
     size_t i;
@@ -213,7 +215,7 @@ locations_build(const json_t *status, const char *id)
             continue;
         }
         locations = locations ? locations : json_array();
-        if (!mu_field_is(one, "kind", "primitive")) {
+        if (!mu_field_is(one, "kind", kind)) {
             continue; /* The members tell it. */
         }
         json_array_foreach(json_object_get(one, "nodes"), k, node)
