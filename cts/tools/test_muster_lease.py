@@ -49,6 +49,14 @@ class Lease(OnFile):
         self.assertIn("(blocked: n2 cannot be fenced: it is not armed: no watchdog)",
                       self.run_tool("simulate", "node-down", "n2").stdout)
 
+    def test_a_simulation_waits_for_the_lease_of_a_remote_node(self):
+        self.load("lease", ' value="armed 3000 4188"', ' value=""')
+        self.good("configure", "primitive", "w1", "ocf:pacemaker:remote")
+        self.good("configure", "location", "there", "db", "100:", "w1")
+        self.good("configure", "property", "self-fencing-outage=60s")
+        text = self.good("simulate", "node-down", "w1")
+        self.assertIn("db: down for at most 2 min 5 s", text)  # 105 s, and the start.
+
     def test_why_names_a_missing_lease(self):
         self.load("lease-unarmed", "unarmed 0 0", "no-lease 3000 4188")
         self.assertIn("n2: the node has no lease: no watchdog", self.run_tool("why", "n2").stdout)

@@ -6,12 +6,11 @@
  * gave this member the link. */
 
 #include "base/text.h"
+#include "model/remote_lease.h"
 #include "node/core_private.h"
 #include "node/work.h"
 #include "replica/safety.h"
 
-/* The timeout that a remote node's watchdog is asked for. */
-static const int64_t WATCHDOG_MS = 5000;
 /* The first BEAT frames that may hasten a grant: the watchdog is opened, then the node armed. */
 static const uint32_t HASTE_COUNT_MAX = 4;
 
@@ -54,7 +53,8 @@ beat_send(struct mu_core *core, struct mu_core_link *link, bool is_told_empty)
         frame.beat.number = link->lease.number;
         frame.beat.terms =
             (struct mu_link_terms){.lease_ms = node->remote.lease_ms,
-                                   .watchdog_ms = node->remote.lease_ms > 0 ? WATCHDOG_MS : 0};
+                                   .watchdog_ms =
+                                       node->remote.lease_ms > 0 ? MU_REMOTE_LEASE_WATCHDOG_MS : 0};
     }
     link->lease.is_told_empty = is_told_empty;
     link->beats_sent++;

@@ -6,6 +6,7 @@
 
 #include "model/lease.h"
 #include "model/names.h"
+#include "model/remote_lease.h"
 #include "replica/apply_link.h"
 #include "replica/fence.h"
 #include "replica/guest_record.h"
@@ -13,8 +14,6 @@
 #include "replica/runner.h"
 #include "replica/safety.h"
 
-/* For clocks that run at different rates, and for the last LINKS of a former ring. */
-static const int64_t LEASE_MARGIN_MS = 5000;
 static const int64_t WATCHDOG_MS_MAX = 3600000;
 static const int64_t AFTER_FENCING_MS = 1000;
 
@@ -160,18 +159,17 @@ lease_wanted_ms(struct mu_apply *apply, const struct mu_state_node *node,
         return 0;
     }
     context.node = mu_state_node_status(state, node->id, apply->scratch);
-    return mu_lease_covers(apply->scratch, &context) ? MU_REMOTES_LEASE_MS_MIN + policy->outage_ms
+    return mu_lease_covers(apply->scratch, &context) ? MU_REMOTE_LEASE_MS_MIN + policy->outage_ms
                                                      : 0;
 }
 
-/* A lease that was granted under other terms might still run, so the wait never shrinks. The
- * watchdog counts twice: it is fed once more when its daemon dies. */
+/* A lease that was granted under other terms might still run, so the wait never shrinks. */
 static void
 terms_set(struct mu_apply *apply, struct mu_state_node *node, const struct mu_lease_policy *policy)
 {
     struct mu_state_remote *remote = &node->remote;
     int64_t lease_ms = lease_wanted_ms(apply, node, policy);
-    int64_t wait_ms = lease_ms + 2 * remote->watchdog_ms + LEASE_MARGIN_MS;
+    int64_t wait_ms = mu_remote_lease_wait_ms(lease_ms, remote->watchdog_ms);
 
     if (lease_ms != remote->lease_ms) {
         mu_apply_add(apply, MU_OUTCOME_LINK)->node_id = node->id;

@@ -13,8 +13,6 @@ enum {
     MU_REMOTES_HANG_MS = 5000,
     /* The pause between attempts to connect, unless reconnect_interval is set. */
     MU_REMOTES_RETRY_MS = 10000,
-    /* The shortest lease: it outlasts the loss of an executor that was the coordinator. */
-    MU_REMOTES_LEASE_MS_MIN = 30000,
     /* Fencing never pauses for fewer unreachable nodes. */
     MU_REMOTES_PAUSE_COUNT_MIN = 5,
 };

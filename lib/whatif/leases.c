@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/remote_lease.h"
 
 static const char witness_key[] = "witness";
 
@@ -445,6 +446,11 @@ mu_leases_get_times(const struct mu_leases *leases, uint32_t node)
 {
     struct mu_leases_times times = {0};
 
+    if (node != MU_CONFIG_NONE && leases->snapshot->status->nodes[node].is_remote) {
+        times.outage_ms = MU_REMOTE_LEASE_MS_MIN + leases->policy.outage_ms;
+        times.failover_ms = mu_remote_lease_wait_ms(times.outage_ms, MU_REMOTE_LEASE_WATCHDOG_MS);
+        return times;
+    }
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_leases_node *one = &leases->nodes[i];
         int64_t outage_ms = leases->is_assumed ? leases->policy.outage_ms : one->status.outage_ms;

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_REMOTE_LEASE_H
+#define MU_MODEL_REMOTE_LEASE_H
+
+/* The times of a remote node's lease, for the cluster that waits and for estimates of downtime. */
+
+#include <stdint.h>
+
+enum {
+    /* The shortest lease: it outlasts the loss of an executor that was the coordinator. */
+    MU_REMOTE_LEASE_MS_MIN = 30000,
+    /* The timeout that a remote node's watchdog is asked for. A device may grant a longer one. */
+    MU_REMOTE_LEASE_WATCHDOG_MS = 5000,
+    /* For clocks that run at different rates, and for the last LINKS of a former ring. */
+    MU_REMOTE_LEASE_MARGIN_MS = 5000,
+};
+
+/* Returns the time from the last grant to the proof that the node has reset itself. The watchdog
+ * counts twice: it is fed once more when its daemon dies. */
+static inline int64_t
+mu_remote_lease_wait_ms(int64_t lease_ms, int64_t watchdog_ms)
+{
+    return lease_ms + 2 * watchdog_ms + MU_REMOTE_LEASE_MARGIN_MS;
+}
+
+#endif /* MU_MODEL_REMOTE_LEASE_H */
