@@ -11,6 +11,8 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from on_file import DUMMY, OnFile, run_tests  # noqa: E402
 
 REMOTE = "ocf:pacemaker:remote"
+ALPHA = ('<node_state id="alpha" uname="alpha" in_ccm="true" crmd="online" join="member" '
+         'expected="member"/>')
 MONITOR = "op monitor interval=10s"
 
 
@@ -37,11 +39,25 @@ class Remote(OnFile):
         self.refused("node", "delete", "w1", holds='resource "w1" defines it')
         self.refused("node", "delete", "guest", holds="remote-node")
 
+    def test_why_does_not_call_a_new_node_unclean(self):
+        self.load(f"node alpha\nprimitive power stonith:fence_lab\nprimitive w1 {REMOTE}\n"
+                  f"primitive web {DUMMY}\nlocation there web 100: w1\n")
+        self.write("cib.xml", self.content().replace("<status/>", f"<status>{ALPHA}</status>"))
+        text = self.run_tool("why", "web").stdout
+        self.assertRegex(text, r"\n  w1 +100 +location there")
+
+    def test_fencing_without_quorum_is_refused_with_remote_nodes(self):
+        self.load(f"primitive w1 {REMOTE}\n")
+        self.good("configure", "property", "fence-remote-without-quorum=false")
+        self.refused("configure", "property", "fence-remote-without-quorum=true",
+                     holds="remove the option")
+
     def test_what_would_not_be_obeyed_is_refused(self):
         self.load(f"node alpha\nprimitive web {DUMMY} {MONITOR}\n")
         for statement, message in {
                 f"primitive w1 {REMOTE} params port=70000": "expected a TCP port",
                 f"primitive w1 {REMOTE} params reconnect_interval=soon": "expected a duration",
+                f"primitive w1 {REMOTE} {MONITOR} on-fail=ignore": "put the node in maintenance",
                 f"primitive w1 {REMOTE} params servr=a": 'did you mean "server"',
                 f"primitive alpha {REMOTE}": "a cluster node has its name",
                 f"primitive vm {DUMMY} meta remote-node=alpha": "a cluster node has this name",

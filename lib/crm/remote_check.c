@@ -10,6 +10,7 @@
 #include "model/device.h"
 #include "model/lease.h"
 #include "model/names.h"
+#include "model/option.h"
 
 enum { PORT_MAX = 65535, NAMES_LENGTH_MAX = 80, PROBES_MANY = 5000 };
 
@@ -62,6 +63,32 @@ port_check(const char *id, const char *name, const char *value, struct mu_report
     }
 }
 
+/* The cluster answers the loss of a connection by itself, and counts no failure for it. */
+static void
+recovery_check(const struct mu_config_resource *connection, struct mu_report *report)
+{
+    const char *requires = value_of(&connection->meta, "requires");
+
+    for (uint32_t i = 0; i < connection->ops_count; i++) {
+        const struct mu_config_op *op = &connection->ops[i];
+        const char *on_fail = value_of(&op->meta, "on-fail");
+
+        if (op->interval_ms > 0 && on_fail && strcmp(on_fail, "restart") != 0) {
+            refuse(report, connection->id,
+                   mu_text_make(report->arena,
+                                "on-fail=%.40s is not supported for the monitor of a connection: "
+                                "a lost connection is restored, or its node is fenced; remove "
+                                "on-fail, and put the node in maintenance to prevent fencing",
+                                on_fail));
+        }
+    }
+    if (mu_text_equal_or_null(requires, "fencing")) {
+        mu_report_warning(report, NULL, connection->id,
+                          "resource \"%.80s\": requires=fencing has no effect: a connection is "
+                          "taken over without waiting for fencing; remove it", connection->id);
+    }
+}
+
 static void
 connection_check(const struct mu_config_resource *connection, struct mu_report *report)
 {
@@ -69,6 +96,7 @@ connection_check(const struct mu_config_resource *connection, struct mu_report *
     int64_t interval_ms;
 
     port_check(connection->id, "port", value_of(&connection->params, "port"), report);
+    recovery_check(connection, report);
     if (interval && (mu_text_parse_duration(interval, &interval_ms) < 0 || interval_ms < 0)) {
         refuse(report, connection->id,
                mu_text_make(report->arena, "invalid value \"%.40s\" for reconnect_interval: "
@@ -148,6 +176,30 @@ addresses_check(const struct mu_config *config, struct mu_report *report)
     }
 }
 
+/* Without remote nodes the option is harmless, and release 0.2 accepts it. */
+static void
+quorum_option_check(const struct mu_config *config, struct mu_report *report)
+{
+    const struct mu_option *option =
+        mu_option_find(MU_SCOPE_CLUSTER, "fence-remote-without-quorum");
+    bool has_remote = false;
+
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        has_remote |= config->nodes[i].remote_kind == MU_REMOTE_KIND_REMOTE;
+    }
+    for (uint32_t i = 0; has_remote && i < config->properties.count; i++) {
+        const struct mu_config_block *block = &config->properties.blocks[i];
+        const char *value = mu_pair_find(block->pairs, block->pairs_count, option->name);
+
+        if (value && mu_option_effect(option, value) != MU_OPTION_IS_OBEYED) {
+            (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
+                                  "%s=%.40s is not supported: %s", option->name, value,
+                                  option->help);
+            report->items[report->count - 1].object = block->id;
+        }
+    }
+}
+
 void
 mu_remote_check(const struct mu_config *config, struct mu_report *report)
 {
@@ -171,6 +223,7 @@ mu_remote_check(const struct mu_config *config, struct mu_report *report)
                           "that runs the guest");
     }
     addresses_check(config, report);
+    quorum_option_check(config, report);
 }
 
 void

@@ -273,6 +273,9 @@ remote_text(const struct mu_why *why, const struct mu_status_node *status, bool 
         return "the remote node has no connection resource";
     }
     if (is_held && status->remote_state == MU_REMOTE_STATE_UNCLEAN) {
+        if (why->plan->nodes_before[status - why->snapshot->status->nodes].is_in_maintenance) {
+            return "the node is unreachable, and is not fenced because it is in maintenance";
+        }
         return why->snapshot->status->is_remote_fencing_paused && node->container == MU_CONFIG_NONE
                    ? "the node is unreachable, and the fencing of remote nodes is paused"
                    : "the node is unreachable, and is not fenced because it is not managed";
@@ -300,7 +303,8 @@ mu_why_node(const struct mu_why *why, uint32_t node)
     if (state->is_disconnecting && !state->is_unclean) {
         return "the node is being disconnected: its connection cannot run on any node";
     }
-    if (state->is_unclean) {
+    /* A remote node that was never seen is not fenced if its connection can start. */
+    if (state->is_unclean && !(state->is_connecting && state->unclean_kind == MU_UNCLEAN_UNSEEN)) {
         return status->is_member_unknown ? "the node has not joined since the cluster started"
                                          : "the node is unclean and must be fenced";
     }
