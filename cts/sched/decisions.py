@@ -368,7 +368,7 @@ def outcomes(pacemaker, muster):
     down. If it starts that elsewhere, this is told."""
     shown = {(rsc, node) for rsc, node, _ in pacemaker.before}
     hidden = {(rsc, node) for rsc, node, _ in muster.before
-              if (rsc, node) not in shown and not pacemaker.nodes[node][0]}
+              if (rsc, node) not in shown and not pacemaker.nodes.get(node, [False])[0]}
     return [collections.Counter(
         (rsc, node, "Started" if (rsc, node) in pacemaker.changing else role)
         for rsc, node, role in one.outcome() if (rsc, node) not in hidden)

@@ -15,6 +15,7 @@ import itertools
 import re
 
 import explained_bundles
+import explained_remote
 from case import is_negative, is_weak, meta_of, meta_setter, setter, without_number
 from decisions import key_of
 
@@ -551,6 +552,7 @@ def other_zone(case):
 
 
 CLASSES = [
+    *explained_remote.CLASSES,
     other_zone, kept_on_joining, probed_later, expired_promoted,
     migrated_instance, left_where_it_went, started_only_in_name,
     kept_in_maintenance, member_in_front, role_beside_rule, unique_by_default,

@@ -17,6 +17,7 @@ import generate_remote
 import lots
 import more_fencing
 import more_history
+import more_remote
 import more_rules
 import more_words
 from draft import Draft
@@ -58,6 +59,8 @@ WORDS = 0.33
 REMOTE_SEEDS = range(100001, 200001)
 # In these, their state is as Muster reports it: Pacemaker cannot be asked about them.
 LIVE_SEEDS = range(190001, 200001)
+# These have additions too; some of them are live.
+MORE_REMOTE_SEEDS = (range(150001, 190001), range(195001, 200001))
 BUNDLE_SEEDS = range(200001, 300001)
 
 
@@ -769,9 +772,12 @@ def generate(seed):
     if seed in BUNDLE_SEEDS:
         return generate_bundles.generate(seed)
     cib = Cluster(seed).cib
-    if seed in REMOTE_SEEDS:
-        return cib  # The additions know members only.
     at = Draft(cib, lots.Lots(f"more {seed}"), "more")
+    if any(seed in seeds for seeds in MORE_REMOTE_SEEDS):
+        for add in at.lots.some(more_remote.ADDITIONS, 1, 3):
+            add(at)
+    if seed in REMOTE_SEEDS:
+        return cib  # The other additions know members only.
     if at.lots.chance(MORE):
         for kind in at.lots.some(ADDITIONS, 1, 2):
             at.lots.pick(kind)(at)

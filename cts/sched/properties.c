@@ -469,17 +469,41 @@ line_cmp(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
+static bool
+is_connecting(const struct look *look, const struct mu_action *action)
+{
+    return action->task == MU_TASK_START && action->primitive != MU_PLAN_NONE &&
+           look->snapshot->config->resources[action->primitive].remote_node != MU_CONFIG_NONE;
+}
+
+static bool
+has_connecting(const struct look *look, const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (action->kind == MU_ACTION_RESOURCE && is_connecting(look, action)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static unsigned
 settled_check(struct look *look)
 {
     const struct mu_snapshot *now = look->snapshot;
     const struct mu_plan *plan = look->plan;
     unsigned plans = 0;
+    unsigned plans_max = PLANS_MAX;
 
     while (!is_quiet(plan)) {
-        if (plans == PLANS_MAX) {
+        if (plans == plans_max) {
             left_tell(look, now, plan, plans);
             return plans;
+        }
+        if (has_connecting(look, plan)) {
+            plans_max = PLANS_MAX + 1;
         }
         now = mu_inject_plan(look->arena, now, plan);
         plan = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
@@ -507,13 +531,6 @@ left_tell(const struct look *look, const struct mu_snapshot *now,
         }
     }
     mu_text_buffer_add(look->found, "\n");
-}
-
-static bool
-is_connecting(const struct look *look, const struct mu_action *action)
-{
-    return action->task == MU_TASK_START && action->primitive != MU_PLAN_NONE &&
-           look->snapshot->config->resources[action->primitive].remote_node != MU_CONFIG_NONE;
 }
 
 /* Tells whether the first plan changes what counts in the placement, besides

@@ -14,7 +14,9 @@
  *           plan learns something (a probe, a failure that is forgotten, a node
  *           that is down) or weighs things against each other that it moves,
  *           a second plan may be needed; a third never is. The second stops
- *           nothing that the first started, unless for such a reason.
+ *           nothing that the first started, unless for such a reason. Only a
+ *           plan that connects a remote or guest node allows for one more: the
+ *           node is probed after that.
  *
  * interrupted  Made again while it is carried out it is the same plan; see
  *           interrupted.h.

@@ -86,6 +86,9 @@ member_act(struct mu_sim *sim, uint32_t member, char *const *words, unsigned cou
                                             .node = sim->nodes[member].name,
                                             .name = mu_arena_strdup(&sim->world.arena, words[2]),
                                             .value = mu_arena_strdup(&sim->world.arena, words[3])};
+    } else if (strcmp(words[0], "fence-remote") == 0 && count == 3) {
+        event.request = (struct mu_request){.type = MU_REQUEST_FENCE,
+                                            .node = mu_arena_strdup(&sim->world.arena, words[2])};
     } else if (strcmp(words[0], "force") != 0) {
         return false;
     }

@@ -14,6 +14,7 @@
  *   plant SERVICE MACHINE    the service runs there, unknown to the cluster
  *   attribute NODE NAME VALUE
  *                            sets a transient attribute of a member
+ *   fence-remote NODE NAME   a client of the member asks for the fencing of that node
  *   force NODE               "muster cluster force-start"
  *   crowd NODE COUNT         asks for a configuration with so many connections and one service
  *   machines                 shows each machine's state in the cluster, and what it really runs */

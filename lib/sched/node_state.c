@@ -197,6 +197,13 @@ mu_node_state_is_to_end(struct mu_sched *sched, uint32_t node)
 }
 
 void
+mu_node_state_read_modes(struct mu_sched *sched, struct mu_sched_node *node)
+{
+    node->is_standby = attribute_is_true(sched, node->index, "standby");
+    node->is_in_maintenance = attribute_is_true(sched, node->index, "maintenance");
+}
+
+void
 mu_node_state_read_flags(struct mu_sched *sched, struct mu_sched_node *node)
 {
     const char *shutdown =
@@ -211,10 +218,8 @@ mu_node_state_read_flags(struct mu_sched *sched, struct mu_sched_node *node)
         node->shutdown_ms > 0 && node->shutdown_ms < INT64_MAX / 1000) {
         node->shutdown_ms *= 1000; /* Recorded in seconds. */
     }
-    node->is_standby = attribute_is_true(sched, node->index, "standby");
+    mu_node_state_read_modes(sched, node);
     node->has_no_lease = mu_lease_read_status(node->status).state == MU_LEASE_LAPSED;
-    node->is_in_maintenance =
-        attribute_is_true(sched, node->index, "maintenance");
     if (discovery && mu_text_parse_bool(discovery, &value) == 0 &&
         (node->is_guest || (node->is_remote && sched->is_fencing_enabled))) {
         node->discovers = value;
@@ -373,10 +378,18 @@ mu_node_state_run(struct mu_sched *sched)
     quorum_policy_apply(sched);
 }
 
-/* Tells whether a partition with quorum may have connected to 'node' by now. */
+/* Tells whether a partition with quorum may have connected to 'node' by now. Muster refuses the
+ * option that disregards this, so it counts only for a status that Pacemaker wrote. */
 static bool
 may_be_taken(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
+    bool is_disregarded = false;
+
+    if (node->is_remote && !node->is_live &&
+        mu_text_parse_bool(mu_config_option(sched->config, "fence-remote-without-quorum"),
+                           &is_disregarded) == 0 && is_disregarded) {
+        return false;
+    }
     for (uint32_t i = 0; node->connection && i < sched->nodes_count; i++) {
         if (!sched->nodes[i].is_remote && !sched->nodes[i].is_online &&
             node->connection->scores[i] >= 0) {

@@ -40,6 +40,9 @@ void mu_node_state_set_failed(struct mu_sched *sched, uint32_t node, const char 
  * past fencing has only this text. */
 bool mu_node_state_is_failure_of(const char *cause, const char *instance);
 
+/* Reads only whether 'node' is in standby or maintenance. */
+void mu_node_state_read_modes(struct mu_sched *sched, struct mu_sched_node *node);
+
 /* Tells whether this partition may and can fence 'node'. */
 bool mu_node_state_may_fence(const struct mu_sched *sched, uint32_t node);
 

@@ -297,6 +297,9 @@ mu_recurring_act(struct mu_sched *sched, struct mu_sched_resource *resource)
         sched->nodes[resource->assigned].is_in_maintenance) {
         return;
     }
+    if (resource->is_restored && (sched->is_maintenance || resource->traits->is_in_maintenance)) {
+        return; /* The next plan would cancel its monitors. */
+    }
     if (resource->assigned != MU_STATE_NONE &&
         (resource->next_role != MU_ROLE_STOPPED || !resource->is_managed)) {
         start = mu_action_of(sched, resource, MU_VERB_START, resource->assigned,

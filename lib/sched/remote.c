@@ -3,6 +3,7 @@
 
 #include "sched/action.h"
 #include "sched/bundle.h"
+#include "sched/explain.h"
 #include "sched/node_state.h"
 
 static void
@@ -71,6 +72,22 @@ mu_remote_link_removed(struct mu_sched *sched, struct mu_sched_resource *resourc
     }
 }
 
+/* What has left the configuration is still stopped before what it is in. */
+static void
+former_container_link(struct mu_sched *sched, struct mu_sched_resource *resource)
+{
+    uint32_t found = mu_index_find(&sched->by_id, resource->former_container);
+
+    if (found == MU_INDEX_NONE || resource->container) {
+        return;
+    }
+    container_link(sched, resource, sched->resources.items[found]);
+    if (resource->container && resource->remote_node != MU_STATE_NONE) {
+        resource->container->guest_node = resource->remote_node;
+        sched->nodes[resource->remote_node].is_guest = true;
+    }
+}
+
 bool
 mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
@@ -131,10 +148,14 @@ hold(struct mu_sched_node *node)
     node->is_standby = true;
 }
 
-/* Tells whether the planner may do something about a node that is unreachable. */
+/* Tells whether the planner may do something about a node that is unreachable. One in maintenance
+ * may have been disconnected on purpose. */
 static bool
 may_recover(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
+    if (node->is_in_maintenance) {
+        return false;
+    }
     if (node->connection && node->connection->container) {
         return node->connection->container->is_managed;
     }
@@ -206,6 +227,9 @@ mu_remote_judge(struct mu_sched *sched, struct mu_sched_node *node)
 {
     bool is_leaving = node->is_shutting_down;
 
+    if (node->connection && !node->is_live) {
+        former_container_link(sched, node->connection);
+    }
     mu_node_state_read_flags(sched, node);
     node->is_shutting_down |= is_leaving;
     online_judge(sched, node);
@@ -229,16 +253,13 @@ mu_remote_reset(struct mu_sched *sched, struct mu_sched_resource *connection)
     }
 }
 
-/* The node was judged before its container was known. If it cannot be asked to stop what it runs,
- * the stop of the container does that. */
+/* If a removed guest cannot be asked to stop what it runs, the stop of its container does that. */
 static void
-former_guest_link(struct mu_sched *sched, const struct mu_sched_resource *connection)
+former_guest_judge(struct mu_sched *sched, const struct mu_sched_resource *connection)
 {
     struct mu_sched_node *node = &sched->nodes[connection->remote_node];
     struct mu_sched_resource *container = connection->container;
 
-    container->guest_node = node->index;
-    node->is_guest = true;
     if (container->is_managed && (container->running_on.count > 0 || node->running.count > 0) &&
         node->status->remote_state != MU_REMOTE_STATE_DOWN &&
         (container->is_failed || unclean_host(sched, container) ||
@@ -246,24 +267,6 @@ former_guest_link(struct mu_sched *sched, const struct mu_sched_resource *connec
         node->is_online = false;
         node->needs_reset = true;
         container->is_failed = true;
-    }
-}
-
-/* What has left the configuration is still stopped before what it is in. */
-static void
-former_containers_link(struct mu_sched *sched)
-{
-    for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
-        struct mu_sched_resource *resource = sched->resources.items[i];
-        uint32_t found = mu_index_find(&sched->by_id, resource->former_container);
-
-        if (found == MU_INDEX_NONE) {
-            continue;
-        }
-        container_link(sched, resource, sched->resources.items[found]);
-        if (resource->container && resource->remote_node != MU_STATE_NONE) {
-            former_guest_link(sched, resource);
-        }
     }
 }
 
@@ -292,6 +295,7 @@ node_conclude(struct mu_sched *sched, struct mu_sched_node *node)
         connection->next_role = MU_ROLE_STOPPED;
     }
     if (!node->is_judged) {
+        mu_node_state_read_modes(sched, node);
         online_judge(sched, node);
     }
     if (connection && node->is_live) {
@@ -302,16 +306,75 @@ node_conclude(struct mu_sched *sched, struct mu_sched_node *node)
     node->was_shutting_down = node->is_shutting_down;
 }
 
+/* A node whose history is not read is down. Its transient attributes, fail counts among them, are
+ * left over, and are deleted when it connects. */
+static void
+unread_forget(struct mu_sched *sched)
+{
+    struct mu_status *status = NULL;
+
+    for (uint32_t i = 0; sched->has_remote && i < sched->nodes_count; i++) {
+        struct mu_sched_node *node = &sched->nodes[i];
+
+        if (!node->is_remote || node->is_judged || node->status->attributes_count == 0) {
+            continue;
+        }
+        if (!status) {
+            struct mu_snapshot *snapshot =
+                mu_arena_copy(sched->arena, sched->snapshot, sizeof(*snapshot));
+
+            status = mu_arena_copy(sched->arena, sched->status, sizeof(*status));
+            status->nodes = mu_arena_copy(sched->arena, status->nodes,
+                                          status->nodes_count * sizeof(*status->nodes));
+            sched->status = snapshot->status = status;
+            sched->snapshot = snapshot;
+        }
+        status->nodes[i].attributes_count = 0;
+        node->status = &status->nodes[i];
+        sched->failcounts[i].count = 0;
+    }
+}
+
+/* Returns where 'container' is to be stopped for a failure inside it, or NONE. Without a history
+ * it is presumed to be where the failure was. */
+static uint32_t
+restart_host(const struct mu_sched *sched, const struct mu_sched_resource *container)
+{
+    if (container->running_on.count > 0) {
+        return mu_state_current_node(sched, container);
+    }
+    for (size_t i = 0; i < container->launched.count && !container->bundle; i++) {
+        const struct mu_sched_resource *inner = container->launched.items[i];
+        uint32_t host = mu_state_current_node(sched, inner);
+
+        if (inner->is_failed && !mu_remote_is_live(sched, inner) && host != MU_STATE_NONE &&
+            !sched->nodes[host].is_remote && !mu_state_has_node(container->known, host)) {
+            return host;
+        }
+    }
+    return MU_STATE_NONE;
+}
+
 void
 mu_remote_conclude(struct mu_sched *sched)
 {
-    former_containers_link(sched);
+    for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
+        struct mu_sched_resource *resource = sched->resources.items[i];
+
+        former_container_link(sched, resource);
+        if (resource->former_container && resource->container &&
+            resource->remote_node != MU_STATE_NONE) {
+            former_guest_judge(sched, resource);
+        }
+    }
+    unread_forget(sched);
     for (size_t i = 0; i < sched->resources.count; i++) {
         struct mu_sched_resource *container = sched->resources.items[i];
+        uint32_t host = container->must_restart ? restart_host(sched, container) : MU_STATE_NONE;
 
-        if (container->must_restart && container->running_on.count > 0) {
-            (void)mu_action_of(sched, container, MU_VERB_STOP,
-                               mu_state_current_node(sched, container), true);
+        if (host != MU_STATE_NONE) {
+            mu_explain_cause(sched, mu_action_of(sched, container, MU_VERB_STOP, host, true),
+                             container->is_failed ? NULL : "a resource in it has failed");
         }
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {

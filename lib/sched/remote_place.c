@@ -187,7 +187,9 @@ mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connect
     if (!mu_remote_is_live(sched, connection)) {
         return;
     }
-    if (host == MU_STATE_NONE && status->is_reconnect_delayed) {
+    /* The restart of a guest's container ends the delay. */
+    if (host == MU_STATE_NONE && status->is_reconnect_delayed &&
+        !(connection->container && sched->nodes[connection->remote_node].needs_reset)) {
         mu_score_ban(sched, connection, &(struct mu_plan_reason){.kind = MU_REASON_RECONNECT});
         return;
     }
@@ -333,6 +335,9 @@ mu_remote_place_note(struct mu_sched *sched, const struct mu_sched_resource *con
      * for it. What is in a container is planned together with it. */
     if (node->is_live && !node->is_guest) {
         return;
+    }
+    if (node->is_live && node->needs_reset && !connection->container->is_managed) {
+        return; /* Without a fence device its container is not restarted. */
     }
     node->is_online = true;
     if (node->is_unseen) {
