@@ -34,6 +34,7 @@ class Mutant(NamedTuple):
     first_seed: int = 1
 
 
+PAIR_SEED = 6500065
 MIXED_SEED = 10000001
 AGENTS_SEED = 600000001
 VERDICT_SEED = 700000001
@@ -57,6 +58,9 @@ MUTANTS = [
         *BEGIN_ALONE,
         Edit("lib/node/view.c", "!is_expected && !is_of_others(core, &view)", "!is_expected"),
         Edit("cts/sim/check_rings.c", "cold->victim != 0", "false")], MIXED_SEED),
+    Mutant("unpromised-outranks", "S3: .* was acknowledged", [
+        Edit("lib/node/gather.c", "core->nodelist_count == 2 && level", "false && level")],
+        PAIR_SEED),
     Mutant("notified-for-ever", "L1: |I6: ", [
         Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),
     Mutant("monitor-told-less", "tells it something else", [
