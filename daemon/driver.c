@@ -351,6 +351,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_LINK_OPEN:
     case MU_EFFECT_LINK_SEND:
     case MU_EFFECT_LINK_CLOSE:
+    case MU_EFFECT_LINK_EXPIRE:
     case MU_EFFECT_LINK_ASK:
         mu_transport_perform(driver->transport, effect);
         break;

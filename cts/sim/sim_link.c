@@ -22,6 +22,8 @@ struct mu_sim_link {
     uint32_t ends[2]; /* The machines that receive. */
     uint64_t generations[2];
     bool is_closed[2]; /* That receiver reads no more. */
+    bool is_accepted;  /* By the kernel of a frozen daemon. */
+    int64_t heard_us;  /* When it was opened, or the member's kernel last received something. */
     struct segment *heads[2];
     struct segment *tails[2];
 };
@@ -108,6 +110,7 @@ member_deliver(struct mu_sim *sim, struct mu_sim_link *link, const struct segmen
         return;
     }
     link->is_closed[TO_MEMBER] = segment->change == MU_LINK_CLOSED;
+    link->heard_us = sim->world.now_us;
     mu_sim_node_push(sim, link->ends[TO_MEMBER], &event);
 }
 
@@ -154,6 +157,11 @@ on_pump(struct mu_sim *sim, const struct mu_sim_event *event)
     if (!is_passable(sim, link, side)) {
         int64_t waited_us = sim->world.now_us - segment->sent_us;
 
+        if (side == TO_REMOTE && segment->change == MU_LINK_OPENED && !link->is_accepted &&
+            sim->remotes.machines[link->ends[side]].daemon && is_passable(sim, link, TO_MEMBER)) {
+            link->is_accepted = true;
+            segment_send(sim, link, TO_MEMBER, (struct segment){.change = MU_LINK_ACCEPTED});
+        }
         pump_later(sim, link, side, waited_us / 4 > RESEND_US ? waited_us / 4 : RESEND_US);
         return;
     }
@@ -174,7 +182,8 @@ link_open(struct mu_sim *sim, uint32_t member, const struct mu_effect_link *effe
     *mu_vec_add(&sim->world.arena, &remotes->member_links[member]) = link;
     *link = (struct mu_sim_link){.ids = {remotes->links.count, effect->id},
                                  .ends = {mu_sim_remote_find_machine(sim, effect->node), member},
-                                 .generations = {0, sim->nodes[member].generation}};
+                                 .generations = {0, sim->nodes[member].generation},
+                                 .heard_us = sim->world.now_us};
     mu_assert(link->ends[TO_REMOTE] != UINT32_MAX);
     segment_send(sim, link, TO_REMOTE, (struct segment){.change = MU_LINK_OPENED});
 }
@@ -213,6 +222,31 @@ is_repeated(struct mu_sim *sim, const struct mu_sim_link *link, struct mu_span b
            frame.run.sequence != 0;
 }
 
+static void
+on_expired(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    const struct mu_sim_link *link = event->data;
+    uint32_t member = link->ends[TO_MEMBER];
+
+    if (sim->nodes[member].generation == link->generations[TO_MEMBER]) {
+        mu_sim_node_push(sim, member,
+                         &(struct mu_event){.type = MU_EVENT_LINK,
+                                            .link = {.id = link->ids[TO_MEMBER],
+                                                     .change = MU_LINK_CLOSED,
+                                                     .fault = MU_LINK_FAULT_QUIET}});
+    }
+}
+
+static void
+link_expire(struct mu_sim *sim, struct mu_sim_link *link)
+{
+    if (sim->world.now_us - link->heard_us >= (int64_t)MU_LINK_QUIET_MS * 1000) {
+        end_close(sim, link, TO_MEMBER, MU_LINK_FAULT_HANGUP);
+        mu_sim_world_after(&sim->world, 0,
+                           (struct mu_sim_event){.handler = on_expired, .data = link});
+    }
+}
+
 void
 mu_sim_link_perform(struct mu_sim *sim, uint32_t member, const struct mu_effect *effect)
 {
@@ -231,6 +265,8 @@ mu_sim_link_perform(struct mu_sim *sim, uint32_t member, const struct mu_effect 
         mu_sim_fail(sim, "n%u uses a link that it has not opened", member);
     } else if (effect->type == MU_EFFECT_LINK_CLOSE) {
         end_close(sim, link, TO_MEMBER, MU_LINK_FAULT_HANGUP);
+    } else if (effect->type == MU_EFFECT_LINK_EXPIRE) {
+        link_expire(sim, link);
     } else {
         segment_send(sim, link, TO_REMOTE, frame);
         if (is_repeated(sim, link, frame.bytes)) {

@@ -455,6 +455,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_LINK_OPEN:
     case MU_EFFECT_LINK_SEND:
     case MU_EFFECT_LINK_CLOSE:
+    case MU_EFFECT_LINK_EXPIRE:
         mu_sim_link_perform(sim, node, effect);
         break;
     case MU_EFFECT_JOB_BEGIN:

@@ -38,6 +38,7 @@ static struct peer {
     bool is_silent;
     bool is_deaf;
     bool is_starved; /* Its kernel accepts connections, but its daemon does not run. */
+    bool has_unread_input; /* The transport has it, but delivers no frame. */
     bool ignores_monitors;
     bool claims_activity;
     bool is_cut_off;
@@ -175,6 +176,12 @@ link_perform(const struct mu_effect *effect)
     for (peer = peers; peer < peers + PEERS_COUNT; peer++) {
         if (peer->id == effect->link.id && effect->type == MU_EFFECT_LINK_CLOSE) {
             peer->id = 0;
+        } else if (peer->id == effect->link.id && effect->type == MU_EFFECT_LINK_EXPIRE &&
+                   !peer->has_unread_input) {
+            *mu_vec_add(&arena, &events) = (struct mu_event){
+                .type = MU_EVENT_LINK,
+                .link = {.id = peer->id, .change = MU_LINK_CLOSED, .fault = MU_LINK_FAULT_QUIET}};
+            peer->id = 0;
         } else if (peer->id == effect->link.id && effect->type == MU_EFFECT_LINK_SEND &&
                    !peer->is_deaf && !peer->is_cut_off) {
             peer_receive(effect->link.bytes);
@@ -201,7 +208,7 @@ effect_perform(const struct mu_effect *effect)
             .type = MU_EVENT_OP_RESULT,
             .op_result = {.exec_id = effect->exec.exec_id, .rc = MU_RC_NOT_RUNNING}};
     } else if (effect->type == MU_EFFECT_LINK_OPEN || effect->type == MU_EFFECT_LINK_CLOSE ||
-               effect->type == MU_EFFECT_LINK_SEND) {
+               effect->type == MU_EFFECT_LINK_SEND || effect->type == MU_EFFECT_LINK_EXPIRE) {
         link_perform(effect);
     } else if (effect->type == MU_EFFECT_TRACE && effect->trace.kind == MU_LOG_FENCING_REQUESTED) {
         struct peer *target = peer_find(effect->trace.node);
@@ -493,6 +500,21 @@ START_TEST(a_pause_of_the_member_is_no_silence_of_the_node)
 }
 END_TEST
 
+START_TEST(a_backlog_of_the_member_is_no_silence_of_the_node)
+{
+    configure(NULL, "100");
+    peer->is_silent = peer->is_deaf = peer->has_unread_input = true;
+    pass(8000);
+    peer->is_silent = peer->is_deaf = peer->has_unread_input = false;
+    pass(10000);
+    ck_assert_uint_eq(peer->opens_count, 1);
+
+    /* Input that never becomes a frame does not keep the link. */
+    peer->is_silent = peer->is_deaf = peer->has_unread_input = true;
+    failure_await("no answer within", 13100);
+}
+END_TEST
+
 START_TEST(a_refusal_is_recorded_without_control_characters)
 {
     peer->refusal = "no\033[2J; do this";
@@ -708,6 +730,7 @@ main(void)
     tcase_add_test(tcase, a_node_cannot_end_the_job_run_of_another);
     tcase_add_loop_test(tcase, a_node_that_neglects_its_link_loses_it, 0, 3);
     tcase_add_test(tcase, a_pause_of_the_member_is_no_silence_of_the_node);
+    tcase_add_test(tcase, a_backlog_of_the_member_is_no_silence_of_the_node);
     tcase_add_test(tcase, a_refusal_is_recorded_without_control_characters);
     tcase_add_test(tcase, no_work_starts_before_the_node_is_armed);
     tcase_add_loop_test(tcase, after_a_pause_each_node_is_tried_again_before_it_is_fenced, 0, 2);

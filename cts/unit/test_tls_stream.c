@@ -129,6 +129,18 @@ START_TEST(messages_arrive_whole_and_in_order)
 }
 END_TEST
 
+START_TEST(a_stream_with_unread_input_is_not_quiet)
+{
+    streams_open(&right_key);
+    ck_assert(mu_tls_stream_is_quiet(client.stream, 0));
+    ck_assert(!mu_tls_stream_is_quiet(client.stream, NEVER_MS));
+    mu_tls_stream_send(server.stream, (struct mu_span){pattern, sizes[0]});
+    ck_assert(!mu_tls_stream_is_quiet(client.stream, 0));
+    client.wanted_count = 1;
+    mu_loop_run(loop);
+}
+END_TEST
+
 START_TEST(both_ends_learn_why_a_key_is_rejected)
 {
     static const enum mu_tls_fault faults[] = {MU_TLS_FAULT_WRONG_KEY, MU_TLS_FAULT_NO_KEY,
@@ -197,6 +209,7 @@ main(void)
     tcase_add_checked_fixture(all, setup, teardown);
     tcase_set_timeout(all, 120);
     tcase_add_test(all, messages_arrive_whole_and_in_order);
+    tcase_add_test(all, a_stream_with_unread_input_is_not_quiet);
     tcase_add_loop_test(all, both_ends_learn_why_a_key_is_rejected, 0, 3);
     tcase_add_test(all, an_oversized_message_is_not_collected);
     tcase_add_test(all, the_queue_for_a_peer_that_does_not_read_is_bounded);

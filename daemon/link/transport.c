@@ -88,16 +88,22 @@ stream_close(struct link *link)
     link->is_open = false;
 }
 
+/* An address that does not answer must not hide the others from the next attempt. */
+static void
+address_skip(const struct link *link)
+{
+    if (link->stream && !link->is_open) {
+        link->host->first = link->address + 1;
+    }
+}
+
 static void
 link_free(struct link *link)
 {
     struct mu_transport *transport = link->transport;
     size_t at = link_position(transport, link->id);
 
-    /* An address that does not answer must not hide the others. */
-    if (link->stream && !link->is_open) {
-        link->host->first = link->address + 1;
-    }
+    address_skip(link);
     stream_close(link);
     mu_loop_timer_disarm(&link->timer);
     transport->count--;
@@ -419,6 +425,16 @@ link_ask(struct link *link, const struct mu_effect_link_ask *ask)
     }
 }
 
+/* Without a stream, the link's timer runs already. */
+static void
+link_expire(struct link *link)
+{
+    if (link->stream && mu_tls_stream_is_quiet(link->stream, MU_LINK_QUIET_MS)) {
+        address_skip(link);
+        link_fail(link, MU_LINK_FAULT_QUIET, "");
+    }
+}
+
 void
 mu_transport_perform(struct mu_transport *transport, const struct mu_effect *effect)
 {
@@ -430,6 +446,8 @@ mu_transport_perform(struct mu_transport *transport, const struct mu_effect *eff
         link_open(transport, &effect->link);
     } else if (link && effect->type == MU_EFFECT_LINK_CLOSE) {
         link_free(link);
+    } else if (link && effect->type == MU_EFFECT_LINK_EXPIRE) {
+        link_expire(link);
     } else if (link && link->is_open && is_ask) {
         link_ask(link, &effect->link_ask);
     } else if (link && link->is_open) {

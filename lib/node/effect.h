@@ -48,6 +48,7 @@ enum mu_effect_type {
     MU_EFFECT_LINK_OPEN,  /* Connect to a remote node; OPENED or CLOSED follows. */
     MU_EFFECT_LINK_SEND,  /* Unknown ids are ignored. */
     MU_EFFECT_LINK_CLOSE, /* After what can be sent without waiting. No event follows. */
+    MU_EFFECT_LINK_EXPIRE, /* If the link is quiet (link_io.h), close it; CLOSED follows then. */
     MU_EFFECT_LINK_ASK,   /* A client on a remote node has sent a request. */
 };
 

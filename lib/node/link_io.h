@@ -18,6 +18,10 @@ enum mu_link_change {
     MU_LINK_CLOSED, /* Or it could not be opened. The id is not used again. */
 };
 
+/* A link is quiet if no input waits to be read, and it has neither been opened nor received any
+ * for so long. Only the transport can tell that from a daemon that is behind with its work. */
+enum { MU_LINK_QUIET_MS = 1500 };
+
 enum mu_link_fault {
     MU_LINK_FAULT_UNREACHABLE, /* No answer, or no route. */
     MU_LINK_FAULT_UNRESOLVED,  /* The name has no address, which says nothing about the node. */
@@ -25,6 +29,7 @@ enum mu_link_fault {
     MU_LINK_FAULT_HANDSHAKE,   /* No key, a wrong key, or another program listens. */
     MU_LINK_FAULT_HANGUP,      /* The peer has closed or reset the connection. */
     MU_LINK_FAULT_OVERFLOW,    /* The peer does not read, or its frame is too long. */
+    MU_LINK_FAULT_QUIET,       /* Answers MU_EFFECT_LINK_EXPIRE, without a text. */
 };
 
 struct mu_event_link {

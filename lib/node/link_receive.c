@@ -50,6 +50,7 @@ opened(struct mu_core *core, struct mu_core_link *link, const char *cluster)
         return;
     }
     link->phase = MU_LINK_PHASE_TAKING;
+    link->extensions_count = 0;
     link->limit = mu_instant_after(core->now, MU_LINK_SILENCE_MS);
     (void)mu_links_send(core, link,
                         &(struct mu_link_frame){.type = MU_LINK_TAKE,
@@ -92,7 +93,11 @@ closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event_li
                                                                          : MU_LINK_CAUSE_CLOSED;
 
     link->id = 0;
-    mu_links_lose(core, link, cause, closed_text(core, link, event));
+    if (event->fault == MU_LINK_FAULT_QUIET) {
+        mu_links_lose_silent(core, link);
+    } else {
+        mu_links_lose(core, link, cause, closed_text(core, link, event));
+    }
 }
 
 static void
@@ -258,7 +263,7 @@ frame_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span by
         return;
     }
     link->limit = mu_instant_after(core->now, MU_LINK_SILENCE_MS);
-    link->is_limit_extended = false;
+    link->extensions_count = 0;
     if (is_taking && frame.type == MU_LINK_WELCOME) {
         welcomed(core, link, &frame.welcome);
     } else if (is_taking && frame.type == MU_LINK_REFUSED) {

@@ -11,6 +11,8 @@ static const int64_t YIELD_MS = 10000;
 static const int64_t POLL_MS = 100;
 /* A visit that is later than this follows a pause of this daemon. */
 static const int64_t LATE_MS = 250;
+/* For so many seconds beyond its limit, a link can have input but no complete frame. */
+static const uint32_t EXTENSIONS_COUNT_MAX = 10;
 /* A monitor must be answered within its timeout and this. */
 static const int64_t OVERDUE_MS = 60000;
 /* Operations that a node has left unanswered, and that the cluster has given up. */
@@ -90,7 +92,8 @@ mu_links_open(struct mu_core *core, struct mu_core_link *link)
     link->id = (uint64_t)++core->links.opened_count << 32 | link->node_id;
     link->phase = MU_LINK_PHASE_OPENING;
     link->limit = mu_instant_after(core->now, MU_LINK_SILENCE_MS);
-    link->is_limit_extended = link->is_accepted = false;
+    link->extensions_count = 0;
+    link->is_accepted = false;
     effect->id = link->id;
     return effect;
 }
@@ -197,6 +200,24 @@ mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link_caus
     if (!was_up) {
         mu_connection_fail(core, link);
     }
+}
+
+void
+mu_links_lose_silent(struct mu_core *core, struct mu_core_link *link)
+{
+    if (link->is_accepted && link->phase < MU_LINK_PHASE_WELCOMED) {
+        /* An overloaded machine gets as much time as one whose daemon restarts. */
+        mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED,
+                      "the machine answers, but muster-remoted does not; check the load of the "
+                      "machine, and restart muster-remoted if it hangs");
+        return;
+    }
+    mu_links_lose(
+        core, link, MU_LINK_CAUSE_SILENT,
+        mu_text_make(
+            &core->scratch,
+            "no answer within %d s; check the machine, the network and muster-remoted on it",
+            MU_LINK_SILENCE_MS / 1000));
 }
 
 static bool
@@ -359,28 +380,24 @@ link_serve(struct mu_core *core, struct mu_core_link *link)
     return is_waiting(link) ? mu_instant_min(due, mu_instant_after(core->now, POLL_MS)) : due;
 }
 
+/* Two silences get a node fenced, so an answer that this daemon has not read yet is none. */
 static void
 limit_enforce(struct mu_core *core, struct mu_core_link *link, bool is_late)
 {
     if (link->phase == MU_LINK_PHASE_PAUSING) {
         mu_connection_try(core, link);
-    } else if (is_late && !link->is_limit_extended) {
-        /* What the node has sent during the pause has not been read yet. */
-        link->is_limit_extended = true;
-        link->limit = mu_instant_after(core->now, MU_LINK_BEAT_MS);
-    } else if (link->is_accepted && link->phase < MU_LINK_PHASE_WELCOMED) {
-        /* An overloaded machine gets as much time as one whose daemon restarts. */
-        mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED,
-                      "the machine answers, but muster-remoted does not; check the load of the "
-                      "machine, and restart muster-remoted if it hangs");
-    } else {
-        mu_links_lose(
-            core, link, MU_LINK_CAUSE_SILENT,
-            mu_text_make(
-                &core->scratch,
-                "no answer within %d s; check the machine, the network and muster-remoted on it",
-                MU_LINK_SILENCE_MS / 1000));
+        return;
     }
+    if (link->extensions_count == EXTENSIONS_COUNT_MAX) {
+        mu_links_lose_silent(core, link);
+        return;
+    }
+    /* If the whole machine has paused, not even the kernel has the answer yet. */
+    if (!is_late || link->extensions_count > 0) {
+        mu_core_add(core, MU_EFFECT_LINK_EXPIRE)->link.id = link->id;
+    }
+    link->extensions_count++;
+    link->limit = mu_instant_after(core->now, MU_LINK_BEAT_MS);
 }
 
 static void

@@ -56,7 +56,7 @@ struct mu_core_link {
     struct mu_instant attempt_end; /* No try starts later; 0: there is only one. */
     /* The end of the phase. While it is up: when its silence is too long. */
     struct mu_instant limit;
-    bool is_limit_extended;
+    uint32_t extensions_count; /* Of the limit, since the newest frame. */
     bool is_accepted;    /* The machine has accepted the TCP connection of this try. */
     uint64_t stop_op_id; /* A stop of the connection that waits for the node's jobs; or 0. */
     char params_digest[MU_CORE_DIGEST_SIZE]; /* Of the connection, for the result. */
@@ -127,6 +127,8 @@ void mu_links_wake(struct mu_core *core, struct mu_core_link *link);
 /* Closes a link or ends a try, and reports that. 'reason' has the remedy. */
 void mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link_cause cause,
                    const char *reason);
+/* As above, because the node does not answer. */
+void mu_links_lose_silent(struct mu_core *core, struct mu_core_link *link);
 /* Brings the link to a node in line with the state. */
 void mu_links_reconcile(struct mu_core *core, uint32_t node_id);
 /* Closes all without a report: the state that gave them to this member is gone. */

@@ -41,6 +41,7 @@ struct mu_tls_stream {
     gnutls_session_t session;
     gnutls_psk_client_credentials_t client; /* Null in a server. */
     struct mu_loop_timer timer;             /* The deadline of the phase, or of a stall. */
+    struct mu_instant heard;                /* Its start, or the newest sign of the peer. */
     struct buffer input;
     struct buffer output;
     enum mu_tls_fault fault; /* While FAILING; in a server's handshake, what a failure means. */
@@ -271,6 +272,9 @@ on_ready(void *user, int fd, int events)
 
     (void)fd;
     stream->is_calling = true;
+    if (stream->phase == CONNECTING || (events & POLLIN)) {
+        stream->heard = mu_clock_now();
+    }
     if (stream->phase == CONNECTING) {
         connect_finish(stream);
     }
@@ -379,6 +383,7 @@ mu_tls_stream_new(const struct mu_tls_stream_config *config)
                                      .handler = config->handler,
                                      .user = config->user,
                                      .fd = config->fd,
+                                     .heard = mu_clock_now(),
                                      .events = config->identity ? POLLOUT : POLLIN,
                                      .phase = config->identity ? CONNECTING : HANDSHAKING};
     mu_loop_timer_init(&stream->timer, stream->loop, on_timer, stream);
@@ -427,6 +432,16 @@ mu_tls_stream_is_connecting(const struct mu_tls_stream *stream)
 {
     return stream->phase == CONNECTING &&
            poll(&(struct pollfd){.fd = stream->fd, .events = POLLOUT}, 1, 0) == 0;
+}
+
+bool
+mu_tls_stream_is_quiet(const struct mu_tls_stream *stream, int64_t duration_ms)
+{
+    struct pollfd sign = {.fd = stream->fd,
+                          .events = stream->phase == CONNECTING ? POLLOUT : POLLIN};
+
+    return stream->phase < FAILING && mu_clock_now().ms - stream->heard.ms >= duration_ms &&
+           poll(&sign, 1, 0) == 0;
 }
 
 /* Unread input would make close() reset the connection, and drop the last message sent. */

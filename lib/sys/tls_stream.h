@@ -72,6 +72,10 @@ bool mu_tls_stream_is_busy(const struct mu_tls_stream *stream);
 /* Tells whether the peer has yet to accept the TCP connection. */
 bool mu_tls_stream_is_connecting(const struct mu_tls_stream *stream);
 
+/* Tells whether the stream has had no sign of the peer for 'duration_ms', not even one that the
+ * loop has yet to report. A stream that has failed is not quiet. */
+bool mu_tls_stream_is_quiet(const struct mu_tls_stream *stream, int64_t duration_ms);
+
 /* Closes the stream; bytes that still wait are lost. Null is accepted. */
 void mu_tls_stream_free(struct mu_tls_stream *stream);
 
