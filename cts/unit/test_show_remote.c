@@ -252,6 +252,26 @@ START_TEST(an_empty_worker_that_is_down_is_named_and_no_outage)
 }
 END_TEST
 
+START_TEST(a_service_on_a_node_without_a_connection_is_unknown_but_no_outage)
+{
+    const json_t *service;
+    json_t *status;
+    const char *text;
+
+    lose(1, 1, MU_NODE_STATE_LOST_GRACE);
+    status = status_get();
+    text = render(status, false);
+    service = mu_field_find(json_object_get(status, "resources"), "id", "svc1");
+    ck_assert_str_eq(mu_field_text(service, "state"), "unknown");
+    ck_assert_str_eq(mu_field_text(service, "role"), "Started");
+    ck_assert_str_eq(mu_field_text(status, "health"), "degraded");
+    ck_assert_msg(json_array_size(json_object_get(status, "problems")) == 1, "%s", text);
+    assert_has(text, "clone 202/203");
+    ck_assert_msg(!strstr(text, "unmanaged") && !strstr(text, "keep running"), "%s", text);
+    json_decref(status);
+}
+END_TEST
+
 START_TEST(the_fencing_pause_comes_first)
 {
     struct mu_top_view view = {.width = 100, .height = 24};
@@ -391,6 +411,7 @@ main(void)
     tcase_add_test(tcase, names_become_ranges);
     tcase_add_test(tcase, healthy_workers_are_summarized);
     tcase_add_test(tcase, an_empty_worker_that_is_down_is_named_and_no_outage);
+    tcase_add_test(tcase, a_service_on_a_node_without_a_connection_is_unknown_but_no_outage);
     tcase_add_test(tcase, the_fencing_pause_comes_first);
     tcase_add_test(tcase, a_mass_outage_is_one_incident_and_its_pause_another);
     tcase_add_test(tcase, only_the_executor_reports_operations_and_attributes);

@@ -59,9 +59,9 @@ mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *
     case MU_NODE_STATE_LEAVING:
         return "shutting down, moving its resources";
     case MU_NODE_STATE_LOST_GRACE:
-        return "not connected, resources keep running";
+        return "not connected, resources are left in place";
     case MU_NODE_STATE_UNCLEAN:
-        return "its resources might still be running";
+        return "resources might still be running";
     case MU_NODE_STATE_UNKNOWN:
     case MU_NODE_STATE_PENDING:
         return "not connected yet";
@@ -194,7 +194,7 @@ mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *n
                                      node->name);
         break;
     case MU_NODE_STATE_LOST_GRACE:
-        problem.text = "the connection was lost, and the node's resources keep running";
+        problem.text = "the connection was lost, and the node's resources are left in place";
         problem.next = is_paused ? "the cluster keeps trying to connect"
                                  : "the node will be fenced unless a member can connect to it";
         break;

@@ -601,6 +601,20 @@ place_cmp(const void *a, const void *b)
     return *x < *y ? -1 : *x > *y;
 }
 
+/* Their nodes might have lost power. This is no outage yet, and the node's problem covers it. */
+static void
+held_mark_unknown(const struct mu_tree *tree)
+{
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        struct mu_tree_item *one = tree->instances[i];
+
+        if (one->is_held) {
+            one->is_unknown = true;
+            one->reason = one->reason ? one->reason : "its node is not connected";
+        }
+    }
+}
+
 json_t *
 mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
 {
@@ -634,6 +648,7 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down(sight, &build.tree, scratch);
+    held_mark_unknown(&build.tree);
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "now",
                      mu_show_time(sight->wall_ms), "health",
                      health_of(&build, is_degraded), "down", build.down, "cluster",

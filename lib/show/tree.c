@@ -189,10 +189,13 @@ instance_make(const struct build *build, const struct mu_plan_placement *places,
         item->number = (uint32_t)number;
     }
     item->is_stranded = places->is_managed && places->node != MU_PLAN_NONE;
+    item->is_held = places->node != MU_PLAN_NONE;
     for (uint32_t i = 0; i < count; i++) {
         if (places[i].node != MU_PLAN_NONE) {
             item->is_stranded &= !build->plan->nodes_before[places[i].node].is_online &&
                                  !build->plan->nodes_before[places[i].node].is_unclean;
+            item->is_held &= build->snapshot->status->nodes[places[i].node].remote_state ==
+                             MU_REMOTE_STATE_HELD;
             nodes[item->nodes_count++] = places[i].node;
             build->tree->running_counts[places[i].node]++;
             item->is_unknown |= build->plan->nodes_before[places[i].node].is_unclean ||
@@ -287,8 +290,10 @@ meta_read(const struct build *build, struct mu_tree_item *item)
     if (!copies || mu_text_parse_int64(copies, &item->copies_max)) {
         item->copies_max = build->snapshot->status->nodes_count;
     }
-    /* The scheduler treats what waits for a paused fencing as unmanaged. */
+    /* The scheduler treats what waits for a connection or a paused fencing as unmanaged. */
     if (item->kind != MU_RESOURCE_PRIMITIVE ||
+        (item->is_held && !item->is_managed && !item->is_blocked && !item->is_in_maintenance &&
+         !build->plan->nodes_before[item->nodes[0]].is_in_maintenance) ||
         (item->is_unknown && !item->is_managed &&
          build->snapshot->status->is_remote_fencing_paused)) {
         item->is_managed = meta_is(&context, "is-managed", true) &&

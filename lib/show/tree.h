@@ -55,6 +55,7 @@ struct mu_tree_item {
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
     bool is_failure_ignored; /* A primitive failed with on-fail=ignore. */
     bool is_unknown; /* A primitive was last seen on an unclean node. */
+    bool is_held;    /* A primitive was last seen only on remote nodes that are being reconnected. */
     bool is_stranded; /* A managed primitive was last seen only on nodes that are offline and
                          not unclean, as in a failed guest. */
     bool is_in_maintenance; /* Its own. */
