@@ -15,6 +15,7 @@
 #include "tools/common/field.h"
 #include "tools/common/metrics_live.h"
 #include "tools/common/muster_status.h"
+#include "tools/common/self_fencing_text.h"
 #include "tools/common/status_fold.h"
 #include "tools/muster/top_view.h"
 
@@ -62,7 +63,7 @@ record(const char *node, const char *resource, const char *op_name, int32_t rc)
 }
 
 static void
-configure(void)
+configure(const char *properties)
 {
     struct mu_errbuf err = {.text = ""};
     struct mu_text_buffer xml;
@@ -70,11 +71,12 @@ configure(void)
     mu_text_buffer_init(&xml, arena);
     mu_text_buffer_add(
         &xml, "<configuration><crm_config><cluster_property_set id='o'><nvpair id='o1' "
-              "name='enable-startup-probes' value='false'/></cluster_property_set></crm_config>"
+              "name='enable-startup-probes' value='false'/>%s</cluster_property_set></crm_config>"
               "<nodes/><rsc_defaults><meta_attributes id='d'><nvpair id='d1' "
               "name='resource-stickiness' value='100'/></meta_attributes></rsc_defaults>"
               "<resources><primitive id='power' class='stonith' type='fence_lab'/>"
-              "<clone id='agents'><primitive id='agent' class='lsb' type='x'/></clone>");
+              "<clone id='agents'><primitive id='agent' class='lsb' type='x'/></clone>",
+        properties);
     for (unsigned i = 1; i <= WORKERS; i++) {
         mu_text_buffer_add(&xml, "<primitive id='w%u' class='ocf' provider='pacemaker' "
                                  "type='remote'/>", i);
@@ -100,7 +102,7 @@ setup(void)
     }
     mu_state_init(&state, &arenas[1], &arenas[2]);
     mu_alert_queue_init(&book, &arenas[3]);
-    configure();
+    configure("");
     for (unsigned i = 1; i <= MEMBERS; i++) {
         const char *name = mu_text_make(arena, "n%u", i);
 
@@ -272,6 +274,26 @@ START_TEST(a_service_on_a_node_without_a_connection_is_unknown_but_no_outage)
 }
 END_TEST
 
+START_TEST(the_summary_of_self_fencing_covers_remote_nodes)
+{
+    struct mu_text_buffer metrics;
+    json_t *status;
+
+    configure("<nvpair id='o2' name='self-fencing' value='true'/>");
+    for (unsigned i = 1; i <= WORKERS - 2; i++) {
+        node_named(worker(i))->remote.watchdog_ms = 5000;
+        node_named(worker(i))->remote.lease_wait_ms = i == 7 ? 48000 : 45000;
+    }
+    status = status_get();
+    assert_has(mu_self_fencing_text_summarize(status, arena),
+               "remote nodes: 198 of 200 armed, failover 48 s");
+    mu_text_buffer_init(&metrics, arena);
+    mu_metrics_live_add_status(status, &metrics);
+    assert_has(metrics.data, "muster_remote_nodes_unarmed 2\n");
+    json_decref(status);
+}
+END_TEST
+
 START_TEST(the_fencing_pause_comes_first)
 {
     struct mu_top_view view = {.width = 100, .height = 24};
@@ -412,6 +434,7 @@ main(void)
     tcase_add_test(tcase, healthy_workers_are_summarized);
     tcase_add_test(tcase, an_empty_worker_that_is_down_is_named_and_no_outage);
     tcase_add_test(tcase, a_service_on_a_node_without_a_connection_is_unknown_but_no_outage);
+    tcase_add_test(tcase, the_summary_of_self_fencing_covers_remote_nodes);
     tcase_add_test(tcase, the_fencing_pause_comes_first);
     tcase_add_test(tcase, a_mass_outage_is_one_incident_and_its_pause_another);
     tcase_add_test(tcase, only_the_executor_reports_operations_and_attributes);

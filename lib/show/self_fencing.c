@@ -41,31 +41,35 @@ arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences
 
 /* Guests are left out, because they are fenced by the stop of their container. */
 static json_t *
-remotes_add(const struct mu_snapshot *snapshot, json_t *summary)
+remotes_add(const struct mu_state *state, json_t *summary)
 {
+    int64_t wait_ms = 0;
     int online = 0;
     int armed = 0;
 
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        const struct mu_status_node *node = &snapshot->status->nodes[i];
-        const struct mu_config_node *entry = node->remote_state == MU_REMOTE_STATE_ONLINE
-                                                 ? mu_config_find_node(snapshot->config, node->name)
-                                                 : NULL;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
 
-        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE) {
-            online++;
-            armed += node->is_armed;
+        if (node->executor_id == 0 || node->remote.kind != MU_REMOTE_KIND_REMOTE) {
+            continue;
+        }
+        online++;
+        if (node->remote.watchdog_ms > 0) {
+            armed++;
+            wait_ms = node->remote.lease_wait_ms > wait_ms ? node->remote.lease_wait_ms : wait_ms;
         }
     }
     if (online > 0) {
         (void)json_object_set_new(summary, "remote_online", json_integer(online));
         (void)json_object_set_new(summary, "remote_armed", json_integer(armed));
+        (void)json_object_set_new(summary, "remote_failover_ms", ms_build(wait_ms));
     }
     return summary;
 }
 
 json_t *
-mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
+mu_self_fencing_build(const struct mu_leases *leases, const struct mu_state *state,
+                      struct mu_arena *arena)
 {
     struct mu_leases_absences missing;
     struct mu_leases_times times;
@@ -107,7 +111,7 @@ mu_self_fencing_build(const struct mu_leases *leases, struct mu_arena *arena)
         }
     }
     times = mu_leases_get_times(leases, MU_CONFIG_NONE);
-    return remotes_add(leases->snapshot,
+    return remotes_add(state,
                        json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online,
                                  "armed", armed, "unknown", unknown, "fenceable", fenceable,
                                  "failover_ms", ms_build(fenceable > 0 ? times.failover_ms : 0),

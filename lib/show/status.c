@@ -130,7 +130,8 @@ cluster_build(const struct mu_sight *sight, const struct mu_leases *leases, stru
         newest ? or_null(mu_revision_message(arena, &newest->author)) : NULL);
     fields_add(cluster, verdict_build(sight, arena));
     fields_add(cluster, mu_hazard_build(sight, arena));
-    (void)json_object_set_new(cluster, "self_fencing", mu_self_fencing_build(leases, arena));
+    (void)json_object_set_new(cluster, "self_fencing",
+                              mu_self_fencing_build(leases, state, arena));
     (void)json_object_set_new(cluster, "remote_fencing_paused",
                               json_boolean(state && mu_show_remote_check_pause(state, arena).text));
     return cluster;

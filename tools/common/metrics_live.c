@@ -192,6 +192,12 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
     add_seconds(text, "muster_lease_outage_seconds",
                 "Longest network outage that resets no armed node",
                 mu_field_number(summary, "outage_ms"));
+    if (mu_field_number(summary, "remote_online") > 0) {
+        add_gauge(text, "muster_remote_nodes_unarmed",
+                  "Number of online remote nodes that cannot be fenced by lease",
+                  mu_field_number(summary, "remote_online") -
+                      mu_field_number(summary, "remote_armed"));
+    }
     if (json_is_boolean(witness)) {
         add_gauge(text, "muster_witness_granting",
                   "Whether the witness grants leases to all online nodes", json_is_true(witness));

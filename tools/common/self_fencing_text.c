@@ -88,6 +88,11 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
                            (long long)mu_field_number(summary, "remote_armed"),
                            (long long)mu_field_number(summary, "remote_online"));
     }
+    if (mu_field_number(summary, "remote_failover_ms") > 0) {
+        mu_text_buffer_add(
+            &text, ", failover %s",
+            mu_seconds_format(arena, mu_field_number(summary, "remote_failover_ms")));
+    }
     return text.data;
 }
 
