@@ -157,6 +157,7 @@ tests:
       - {series: 'ha_cluster_corosync_quorate{instance="a"}', values: '1x40'}
       - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="a",status="online",type="member"}', values: '1x40'}
       - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="b",status="online",type="member"}', values: '1x20 0x20'}
+      - {series: 'ha_cluster_pacemaker_nodes{instance="a",node="w",status="online",type="remote"}', values: '1x40'}
       - {series: 'muster_lease_state{instance="a",node="a",state="armed"}', values: '1x10 0x30'}
       - {series: 'muster_lease_state{instance="a",node="b",state="armed"}', values: '1x20 stale'}
     alert_rule_test:

@@ -74,7 +74,7 @@ groups:
           summary: 'The quorum device is not voting; run "corosync-qdevice-tool -s".'
       # The only online node is disarmed on purpose.
       - alert: MusterSelfFencingDegraded
-        expr: min without (instance, state) (muster_lease_state{state="armed"} and ignoring (node, state) ha_cluster_corosync_quorate == 1) == 0 and ignoring (node) count without (node) (max without (instance, status, type) (ha_cluster_pacemaker_nodes{status="online"}) == 1) > 1
+        expr: min without (instance, state) (muster_lease_state{state="armed"} and ignoring (node, state) ha_cluster_corosync_quorate == 1) == 0 and ignoring (node) count without (node) (max without (instance, status, type) (ha_cluster_pacemaker_nodes{status="online", type!="remote"}) == 1) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
