@@ -58,10 +58,19 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_
     return code;
 }
 
+int64_t
+mu_machines_bound_offset(int64_t read_ms, int64_t asked_ms, int64_t answered_ms)
+{
+    if (read_ms > answered_ms) {
+        return read_ms - answered_ms;
+    }
+    return read_ms < asked_ms ? read_ms - asked_ms : 0;
+}
+
 /* Takes the first answer of each node, and returns whether it was awaited. An unclean
  * node that still runs answers too, but must not be counted in place of a member. */
 static bool
-answer_take(json_t *machines, const json_t *answer)
+answer_take(json_t *machines, const json_t *answer, int64_t asked_ms)
 {
     const char *node = mu_field_text(answer, "node");
     json_t *facts = json_object_get(answer, "facts");
@@ -75,23 +84,30 @@ answer_take(json_t *machines, const json_t *answer)
             (void)json_object_set(one, "facts", facts);
             (void)json_object_set_new(
                 one, "offset_ms",
-                json_integer(mu_field_number(facts, "wall_ms") -
-                             mu_tool_now_ms()));
+                json_integer(mu_machines_bound_offset(mu_field_number(facts, "wall_ms"), asked_ms,
+                                                      mu_tool_now_ms())));
             return mu_field_is_true(one, "member");
         }
     }
     return false;
 }
 
+struct round {
+    uint32_t members; /* How many nodes are to answer. */
+    int64_t asked_ms; /* Our clock before the query was sent. */
+    int64_t wait_ms;
+};
+
 static int
 answers_read(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
-             uint32_t members, int64_t wait_ms)
+             const struct round *round)
 {
+    int64_t wait_ms = round->wait_ms;
     int64_t deadline_ms = mu_tool_now_ms() + wait_ms;
     struct mu_errbuf err = {0};
     uint32_t answered = 0;
 
-    while (answered < members) {
+    while (answered < round->members) {
         int64_t left_ms = deadline_ms - mu_tool_now_ms();
         char *text;
         json_t *answer;
@@ -110,7 +126,7 @@ answers_read(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
         }
         answer = json_loads(text, 0, NULL);
         free(text);
-        answered += answer_take(machines, answer) ? 1 : 0;
+        answered += answer_take(machines, answer, round->asked_ms) ? 1 : 0;
         json_decref(answer);
     }
     return MU_TOOL_OK;
@@ -131,6 +147,9 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
     json_t *machines = json_array();
     uint32_t members = 0;
     int code = nodes_ask(tool, ipc, query, machines, &members);
+    const struct round round = {.members = query && query->node[0] ? 1 : members,
+                                .asked_ms = mu_tool_now_ms(),
+                                .wait_ms = query ? DEVICES_MS : ANSWERS_MS};
 
     if (!code) {
         code = mu_client_ask_on(tool, ipc, mu_machines_request(tool, query),
@@ -138,8 +157,7 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
         json_decref(answer.result);
     }
     if (!code) {
-        code = answers_read(tool, ipc, machines, query && query->node[0] ? 1 : members,
-                            query ? DEVICES_MS : ANSWERS_MS);
+        code = answers_read(tool, ipc, machines, &round);
     }
     if (code) {
         json_decref(machines);

@@ -17,6 +17,10 @@
 /* Returns the API request that sends 'query'; null is HOST_INFO. A new reference. */
 json_t *mu_machines_request(struct mu_tool *tool, const struct mu_node_query *query);
 
+/* Returns the smallest offset from our clock that explains a node's reading of its own, which it
+ * took between 'asked_ms' and 'answered_ms'. So a slow answer is not mistaken for a slow clock. */
+int64_t mu_machines_bound_offset(int64_t read_ms, int64_t asked_ms, int64_t answered_ms);
+
 /* Asks all nodes, on an open connection. '*ret_machines' is an array, one entry
  * a node: "node", "member", and "facts", null for one that is silent, with
  * "offset_ms", its clock less ours. A new reference on MU_TOOL_OK. Returns an
