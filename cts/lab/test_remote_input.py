@@ -79,8 +79,8 @@ esac
 KEY = "muster-remote-key-1 {} " + "0" * 64
 # node: (its key, or None for the shared one; what status must show)
 DAEMONS = {
-    "wrong": (KEY.format("wrong"), r"wrong key at .*; .*join it again"),
-    "misaddressed": (KEY.format("other"), r"key of another node .*; correct the address"),
+    "wrong": (KEY.format("wrong"), r"wrong key at .*; .*cluster destroy.*join it again"),
+    "misaddressed": (KEY.format("other"), r"key of another node .*; check the address"),
     "keyless": ("", r"there is no key .*; join the node"),
     "claimed": (None, r'belongs to the cluster "another".*; .*delete /run/claimed/remote-cluster'),
 }

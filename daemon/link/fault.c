@@ -6,7 +6,10 @@
 
 #include "base/panic.h"
 
-#define REJOIN  "remove the node and join it again, see muster-remote(7)"
+/* The address might be that of a healthy node of another cluster. */
+#define REJOIN                                                                                     \
+    "check the address of the connection; if it is right, run \"muster cluster destroy\" on the "  \
+    "node and join it again"
 #define REPLACE "if pacemaker-remoted listens there, replace it with the package muster-remote"
 #define INSPECT "run \"journalctl -u muster-remoted\" on the node"
 
@@ -24,9 +27,9 @@ static const struct {
     [MU_TLS_FAULT_FOREIGN] = {MU_LINK_FAULT_HANDSHAKE, "another program than muster-remoted is at",
                               REPLACE},
     [MU_TLS_FAULT_NO_KEY] = {MU_LINK_FAULT_HANDSHAKE, "there is no key file on the node at",
-                             "join the node to the cluster, see muster-remote(7)"},
-    [MU_TLS_FAULT_OTHER_NAME] = {MU_LINK_FAULT_HANDSHAKE, "the key of another node is at",
-                                 "correct the address of the connection, or " REJOIN},
+                             "join the node to the cluster; if it has joined before, run \"muster "
+                             "cluster destroy\" on it first"},
+    [MU_TLS_FAULT_OTHER_NAME] = {MU_LINK_FAULT_HANDSHAKE, "the key of another node is at", REJOIN},
     [MU_TLS_FAULT_WRONG_KEY] = {MU_LINK_FAULT_HANDSHAKE, "wrong key at", REJOIN},
     [MU_TLS_FAULT_CLOSED] = {MU_LINK_FAULT_HANGUP, "the connection was closed by", INSPECT},
     [MU_TLS_FAULT_OVERSIZED] = {MU_LINK_FAULT_OVERFLOW, "a message that is too large came from",

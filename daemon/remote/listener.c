@@ -123,8 +123,8 @@ stranger_warn(const struct peer *peer, enum mu_tls_fault fault)
     }
     mu_errbuf_set(&listener->warning, "%s",
                   fault == MU_TLS_FAULT_WRONG_KEY
-                      ? "wrong key; if the peer is a member of this node's cluster, remove this "
-                        "node and join it again, see muster-remote(7)"
+                      ? "wrong key; if the peer is a member of this node's cluster, run "
+                        "\"muster cluster destroy\" here and join it again"
                   : fault == MU_TLS_FAULT_FOREIGN
                       ? "the peer is not musterd; a Pacemaker cluster needs pacemaker-remoted"
                       : peer->refusal.text);
