@@ -15,6 +15,7 @@
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/load_text.h"
+#include "tools/common/local_daemon.h"
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
 #include "tools/common/table.h"
@@ -236,7 +237,7 @@ mu_muster_look_version(struct mu_tool *tool, int argc, char **argv)
     version = mu_field_text(daemon, "version");
     if (!mu_tool_answer(tool, json_pack("{s:s, s:s?}", "muster",
                                         PACKAGE_VERSION, "musterd", version))) {
-        mu_output_format("muster %s\nmusterd %s\n", PACKAGE_VERSION,
+        mu_output_format("muster %s\n%s %s\n", PACKAGE_VERSION, mu_local_daemon_name(),
                          version ? version : "is not responding");
     }
     json_decref(daemon);
