@@ -121,6 +121,11 @@ class Remote(OnFile):
         self.assertIn("remote-addr has no effect without remote-node", said)
         self.assertNotIn("not configured", said)
 
+    def test_renaming_a_connection_warns_about_its_key(self):
+        self.load(f"primitive w1 {REMOTE}\nprimitive s {DUMMY} {MONITOR}\n")
+        self.assertIn("join it again", self.run_tool("configure", "rename", "w1", "w2").stderr)
+        self.assertNotIn("key", self.run_tool("configure", "rename", "s", "t").stderr)
+
     def test_an_agent_need_not_be_on_this_machine(self):
         self.load(f"primitive s ocf:workers:Only {MONITOR}\n")
         self.assertIn('error: resource "s"', self.run_tool("verify").stderr)

@@ -11,6 +11,7 @@
 #include "crm/grammar.h"
 #include "crm/refs.h"
 #include "crm/values.h"
+#include "model/config.h"
 
 struct command {
     struct mu_workspace *workspace;
@@ -91,6 +92,13 @@ rename_run(struct command *command)
         return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
                                &command->words[1],
                                "id \"%.80s\" is already in use", to);
+    }
+    if (mu_config_is_connection(mu_doc_get(object, "provider"), mu_doc_get(object, "type"))) {
+        mu_report_warning(workspace->report, &command->words[0], to,
+                          "the key that remote node \"%.80s\" got when it joined is invalid for "
+                          "the name \"%.80s\"; run \"muster cluster destroy\" on the node, and "
+                          "join it again under that host name",
+                          from, to);
     }
     /* The ids inside stay as they are: others may have kept them. */
     mu_workspace_release(workspace, from);
