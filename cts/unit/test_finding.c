@@ -314,6 +314,9 @@ START_TEST(a_machine_without_an_answer_is_not_taken_for_sound)
     judge();
     ck_assert_int_eq(told("a", "not a cluster member"), 1);
     ck_assert_int_eq(told("b", "did not respond"), 1);
+    machines[0].is_remote = machines[0].is_unclean = true;
+    judge();
+    ck_assert_int_eq(told("a", "the remote node is unclean"), 1);
 }
 END_TEST
 

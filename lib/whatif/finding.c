@@ -532,7 +532,11 @@ mu_finding_sort(struct mu_findings *findings)
 static void
 judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
 {
-    if (machine->is_remote && !machine->has_answered) {
+    if (machine->is_remote && machine->is_unclean) {
+        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, "muster status",
+                       "the remote node is unclean: its resources are not recovered until it has "
+                       "been fenced");
+    } else if (machine->is_remote && !machine->has_answered) {
         mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
                        machine->is_member ? "run \"journalctl -u muster-remoted\" on the node"
                                           : "muster status",
