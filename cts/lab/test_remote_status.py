@@ -29,6 +29,8 @@ class Pause(LabTest):
         lab.wait(lambda: len(self.resource("works")["nodes"]) == 7, "the clone runs everywhere")
         self.assertIn("RemoteOnline: [ remote1 remote2 remote3 remote4 remote5 ]",
                       lab.run("node1", CRM_MON, "-1").stdout)
+        self.assertRegex(self.good("configure", "primitive", "new", "ocf:pacemaker:remote",
+                                   "--dry-run"), r"(?s)nodes connected.*start +work:\d+ on new")
 
         # Maintenance keeps the first node from being fenced before the last one is cut.
         self.good("configure", "property", "maintenance-mode=true")

@@ -534,8 +534,49 @@ mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
     add_folded(tool, snapshot, &own, text);
 }
 
-/* Adds 'plan', and the plan that follows when the cluster reverts the change, to 'answer'
- * or, if that is null, to 'text'. */
+/* Tells whether the plan connects a remote node. A retry is not expected to succeed. */
+static bool
+is_connecting(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              const struct mu_plan *plan)
+{
+    const struct mu_config *config = snapshot->config;
+    bool *is_started = mu_arena_new(arena, bool, config->resources_count + 1);
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *one = &plan->actions[i];
+
+        if (one->kind == MU_ACTION_RESOURCE && one->task == MU_TASK_START &&
+            one->primitive != MU_PLAN_NONE) {
+            is_started[one->primitive] = true;
+        }
+    }
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+        const struct mu_config_node *entry =
+            node->config_node == MU_CONFIG_NONE ? NULL : &config->nodes[node->config_node];
+
+        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+            entry->connection != MU_CONFIG_NONE && is_started[entry->connection] &&
+            node->remote_state != MU_REMOTE_STATE_ONLINE && !node->avoid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+has_news(const struct mu_tool *tool, const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (mu_preview_is_of_interest(tool, &plan->actions[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds 'plan', and the plan that follows when the cluster reverts the change or has connected
+ * remote nodes, to 'answer' or, if that is null, to 'text'. */
 static void
 add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
           const struct mu_plan *plan, json_t *answer, struct mu_text_buffer *text)
@@ -547,10 +588,11 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     struct mu_text_buffer own;
 
     mu_text_buffer_init(&own, arena);
-    if (edit->reverts_to) {
+    if (edit->reverts_to || (!move && is_connecting(arena, snapshot, plan))) {
         later = mu_inject_plan(arena, snapshot, plan);
-        later->config = edit->reverts_to;
+        later->config = edit->reverts_to ? edit->reverts_to : later->config;
         next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
+        next = edit->reverts_to || has_news(edit->tool, next) ? next : NULL;
     }
     if (answer) {
         (void)json_object_set_new(answer, "plan", mu_preview_plan_json(arena, snapshot, plan));
@@ -563,7 +605,13 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
         }
     } else if (next) {
         write_actions(edit->tool, snapshot, plan, "", &own);
-        write_actions(edit->tool, later, next, "after that, the change is reverted, and ", &own);
+        if (!edit->reverts_to) {
+            write_downtimes(snapshot, plan, &own);
+        }
+        write_actions(edit->tool, later, next,
+                      edit->reverts_to ? "after that, the change is reverted, and "
+                                       : "with the remote nodes connected, ",
+                      &own);
         write_outcome(later, next, &own);
         add_folded(edit->tool, snapshot, &own, text);
     } else if (move) {
