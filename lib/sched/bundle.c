@@ -102,8 +102,8 @@ bundle_link(struct mu_sched *sched, struct mu_sched_resource *bundle)
 }
 
 /* Other resources have no score for a replica's node, so none waits for its fencing because it
- * might run there. Pacemaker has -INFINITY instead for the connections of later replicas, and for
- * what comes before the bundle if the node has a <node> element. */
+ * might run there. Pacemaker has -INFINITY instead for what comes before the replica's
+ * connection, if the node has a <node> element. */
 static void
 node_close(struct mu_sched *sched, const struct mu_sched_replica *replica)
 {
@@ -111,9 +111,8 @@ node_close(struct mu_sched *sched, const struct mu_sched_replica *replica)
 
     for (size_t i = 0; i < sched->resources.count; i++) {
         struct mu_sched_resource *resource = sched->resources.items[i];
-        bool is_known = resource->config < replica->container->bundle->config
-                            ? !node->config->is_implied
-                            : mu_bundle_is_connection(resource);
+        bool is_known = resource->config < replica->connection->config &&
+                        resource != replica->container->bundle && !node->config->is_implied;
 
         if (resource == replica->container->bundle->contents) {
             resource->scores[node->index] = -MU_SCORE_INFINITY;
