@@ -108,6 +108,15 @@ class Remote(OnFile):
             self.refused("resource", verb, "web", "box-1", holds="muster node standby box-1")
         self.good("resource", "ban", "box", "alpha")
 
+    def test_why_explains_one_replica(self):
+        self.load(f"primitive web {DUMMY} {MONITOR}\n"
+                  "bundle box podman image=a replicas=2 network control-port=3122 primitive web\n")
+        for name in ("web:1", "box:1"):
+            answers = json.loads(self.good("--format", "json", "why", name))
+            self.assertEqual([one["instance"] for one in answers],
+                             ["web:1", "box-podman-1", "box-1"])
+        self.refused("why", "web:2", holds='bundle "box" has no replica 2')
+
     def test_mistakes_that_can_run_are_warnings(self):
         self.load(f"primitive power stonith:fence_lab params pcmk_host_list=w1 {MONITOR}\n"
                   f"primitive vm {DUMMY} meta remote-node=guest {MONITOR}\n"

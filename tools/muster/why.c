@@ -11,6 +11,7 @@
 #include "base/phrase.h"
 #include "explain/why.h"
 #include "explain/why_bundle.h"
+#include "model/config_bundle.h"
 #include "model/names.h"
 #include "sched/node_state.h"
 #include "tools/common/client.h"
@@ -927,6 +928,43 @@ answer_resource(struct answer *answer, uint32_t resource)
     }
 }
 
+/* 'word' is a bundle or its primitive with the number of a replica, which is explained whole. */
+static int
+answer_replica(struct answer *answer, uint32_t bundle, const char *word)
+{
+    const struct mu_config *config = answer->config;
+    const char *number = strchr(word, ':') + 1;
+    uint32_t inner = mu_config_bundle_primitive(config, bundle);
+    struct mu_arena *arena = &answer->tool->arena;
+
+    for (int32_t i = 0; i < config->resources[bundle].bundle->replicas; i++) {
+        const struct mu_config_replica replica =
+            mu_config_bundle_replica(config, bundle, (uint32_t)i);
+        const uint32_t parts[] = {replica.container, replica.address, replica.connection};
+        uint32_t instance = MU_PLAN_NONE;
+
+        if (strcmp(number, mu_text_make(arena, "%d", (int)i)) != 0) {
+            continue;
+        }
+        if (inner != MU_CONFIG_NONE) {
+            instance = mu_why_find(
+                answer->plan, mu_text_make(arena, "%s:%s", config->resources[inner].id, number));
+        }
+        if (instance != MU_PLAN_NONE) {
+            answer_instance(answer, instance);
+        }
+        for (size_t k = 0; k < sizeof(parts) / sizeof(parts[0]); k++) {
+            if (parts[k] != MU_CONFIG_NONE) {
+                answer_resource(answer, parts[k]);
+            }
+        }
+        return MU_TOOL_OK;
+    }
+    return mu_tool_fail(answer->tool,
+                        "bundle \"%s\" has no replica %.20s; run \"muster why %s\" for all",
+                        config->resources[bundle].id, number, config->resources[bundle].id);
+}
+
 static int
 answer_words(struct answer *answer, int argc, char **argv)
 {
@@ -958,7 +996,10 @@ answer_words(struct answer *answer, int argc, char **argv)
     }
     code = check_words(answer, argc, argv, &resource);
     answer->is_about_one = true;
-    if (!code) {
+    if (!code && strchr(argv[0], ':') &&
+        mu_config_bundle_of(answer->config, resource) != MU_CONFIG_NONE) {
+        code = answer_replica(answer, mu_config_bundle_of(answer->config, resource), argv[0]);
+    } else if (!code) {
         answer_resource(answer, resource);
     }
     if (!code && answer->config->resources[resource].is_only_kept &&
