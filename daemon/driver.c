@@ -320,7 +320,9 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         node_reply_take(driver, &effect->node_query);
         break;
     case MU_EFFECT_CHANGED:
-        mu_resilience_changed(driver->outlook);
+        if (!effect->is_heartbeat) { /* Else it is never quiet enough for an audit. */
+            mu_resilience_changed(driver->outlook);
+        }
         mu_balancer_changed(driver->balancer);
         mu_fence_watch_changed(driver->fence_watch);
         mu_job_archiver_changed(driver->archiver);

@@ -668,6 +668,9 @@ play_line(struct script *script, char *line)
         show_fencings(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
+    } else if (is_command(words, count, "changed", 1)) {
+        fprintf(script->out, "  %s\n", script->sim->nodes[1].has_changed ? "yes" : "no");
+        script->sim->nodes[1].has_changed = false;
     } else if (is_command(words, count, "machines", 1)) {
         mu_script_remote_show(script->sim, state_of_any(script->sim), script->out);
     } else if (!act(script, words, count)) {

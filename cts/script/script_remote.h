@@ -17,6 +17,7 @@
  *   fence-remote NODE NAME   a client of the member asks for the fencing of that node
  *   force NODE               "muster cluster force-start"
  *   crowd NODE COUNT         asks for a configuration with so many connections and one service
+ *   changed                  shows whether n1 has reported a change since the last "changed"
  *   machines                 shows each machine's state in the cluster, and what it really runs */
 
 #include <stdbool.h>

@@ -450,7 +450,9 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_NODE_REPLY:
     case MU_EFFECT_JOBS_APPLIED:
     case MU_EFFECT_LINK_ASK:
+        break;
     case MU_EFFECT_CHANGED:
+        sim->nodes[node].has_changed |= !effect->is_heartbeat;
         break;
     case MU_EFFECT_LINK_OPEN:
     case MU_EFFECT_LINK_SEND:

@@ -51,6 +51,7 @@ struct mu_sim_node {
     bool is_ended; /* Its own wish: nobody restarts it until the
                       operator does. */
     bool is_frozen;
+    bool has_changed; /* Its core has reported a change since a script last asked. */
     struct mu_sim_inbox *inbox, **inbox_tail;
     int64_t effects_left;         /* It dies before performing one more; -1. */
     bool has_ring;                /* It was told one since it joined. */

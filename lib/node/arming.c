@@ -374,7 +374,7 @@ work_update(struct mu_core *core)
         arming->work = MU_GUARD_WORK_UNKNOWN;
     }
     arming->is_work_current &= core->phase == MU_CORE_ACTIVE && !core->is_changed &&
-                               arming->work_version == core->state.version;
+                               !core->has_heartbeat && arming->work_version == core->state.version;
     if (is_work_stale(core) && mu_instant_is_due(arming->work_due, core->now)) {
         work_derive(core);
     }

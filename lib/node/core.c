@@ -267,7 +267,7 @@ mu_core_step(struct mu_core *core, const struct mu_event *event,
     if (event->zone) {
         core->zone = *event->zone;
     }
-    core->is_changed = false;
+    core->is_changed = core->has_heartbeat = false;
     /* Before anything points into it, and after the effects of the step before
      * have been performed. */
     mu_state_compact(&core->state, &core->scratch);
@@ -275,8 +275,8 @@ mu_core_step(struct mu_core *core, const struct mu_event *event,
         event_dispatch(core, event);
         consider(core);
     }
-    if (core->is_changed) {
-        (void)mu_core_add(core, MU_EFFECT_CHANGED);
+    if (core->is_changed || core->has_heartbeat) {
+        mu_core_add(core, MU_EFFECT_CHANGED)->is_heartbeat = !core->is_changed;
     }
     ret_effects->items = core->effects.items;
     ret_effects->count = (uint32_t)core->effects.count;

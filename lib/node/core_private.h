@@ -39,6 +39,7 @@ struct mu_core {
     MU_VEC(struct mu_effect) effects;
     enum mu_core_phase phase;
     bool is_changed;          /* Readers may look again. */
+    bool has_heartbeat;       /* An empty LINKS message has arrived in this step. */
     bool is_shutting;         /* Asked to stop. */
     struct mu_instant shutdown_deadline;
     struct mu_instant cluster_shutdown; /* When all members were asked to stop; or 0. */

@@ -141,6 +141,7 @@ struct mu_effect {
         struct mu_effect_node_query node_query; /* SURVEY and FACTS. */
         struct mu_trace trace;
         bool watchdog_feed;
+        bool is_heartbeat; /* CHANGED: a member has only shown that it is alive. */
         uint32_t evict_node_id;
         struct mu_effect_job job;
         struct mu_effect_jobs_applied jobs_applied;

@@ -136,6 +136,16 @@ message_hold(struct mu_core *core, const struct mu_core_held *message)
                                     message->body.size);
 }
 
+static bool
+is_heartbeat(struct mu_core *core, const struct mu_core_held *message)
+{
+    struct mu_body_links links = {0};
+
+    return message->type == MU_MSG_LINKS &&
+           mu_body_decode(&core->scratch, message->body, mu_body_links, &links) &&
+           links.entries_count == 0;
+}
+
 static void
 message_apply(struct mu_core *core, const struct mu_core_held *message)
 {
@@ -166,6 +176,9 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
                            &tick)) {
             mu_coordination_tick(core, &tick);
         }
+    } else if (is_heartbeat(core, message)) {
+        core->has_heartbeat = true;
+        mu_execution_invalidate(core);
     } else {
         core->is_changed = true;
         mu_execution_invalidate(core);
