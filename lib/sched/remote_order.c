@@ -251,10 +251,9 @@ mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource
     if (!remote->is_guest) {
         return true;
     }
-    /* A live cluster looks for a replica's container on the guest that it is placed on. Other
-     * guests may lack the runtime, and its agent then reports a failure. */
+    /* The container of a replica can be placed on a guest, so a live cluster looks there. */
     if (resource->guest_node != MU_STATE_NONE) {
-        return resource->bundle && is_live_and_up(remote) && resource->assigned == node;
+        return resource->bundle && is_live_and_up(remote);
     }
     container = remote->connection->container;
     if (is_live_and_up(remote)) {
