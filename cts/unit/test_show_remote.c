@@ -40,7 +40,7 @@ node_named(const char *name)
     return mu_state_get_node(&state, mu_state_find_node_by_name(&state, name)->id);
 }
 
-static void
+static struct mu_state_history *
 record(const char *node, const char *resource, const char *op_name, int32_t rc)
 {
     const struct mu_config_resource *one =
@@ -60,10 +60,11 @@ record(const char *node, const char *resource, const char *op_name, int32_t rc)
     row->exit_reason = row->params_digest = row->migrate_source = row->migrate_target = "";
     row->parts = mu_state_no_parts();
     row->call_id = state.next_call_id++;
+    return row;
 }
 
 static void
-configure(const char *properties)
+configure(const char *properties, const char *more)
 {
     struct mu_errbuf err = {.text = ""};
     struct mu_text_buffer xml;
@@ -84,6 +85,7 @@ configure(const char *properties)
     for (unsigned i = 1; i <= SERVICES; i++) {
         mu_text_buffer_add(&xml, "<primitive id='svc%u' class='lsb' type='x'/>", i);
     }
+    mu_text_buffer_add(&xml, "%s", more);
     mu_text_buffer_add(&xml, "</resources><constraints/><alerts><alert id='mail' "
                              "path='/usr/share/muster/alerts/mail'/><alert id='raw' path='/raw'>"
                              "<select><select_resources/><select_attributes/></select></alert>"
@@ -102,7 +104,7 @@ setup(void)
     }
     mu_state_init(&state, &arenas[1], &arenas[2]);
     mu_alert_queue_init(&book, &arenas[3]);
-    configure("");
+    configure("", "");
     for (unsigned i = 1; i <= MEMBERS; i++) {
         const char *name = mu_text_make(arena, "n%u", i);
 
@@ -279,7 +281,7 @@ START_TEST(the_summary_of_self_fencing_covers_remote_nodes)
     struct mu_text_buffer metrics;
     json_t *status;
 
-    configure("<nvpair id='o2' name='self-fencing' value='true'/>");
+    configure("<nvpair id='o2' name='self-fencing' value='true'/>", "");
     for (unsigned i = 1; i <= WORKERS - 2; i++) {
         node_named(worker(i))->remote.watchdog_ms = 5000;
         node_named(worker(i))->remote.lease_wait_ms = i == 7 ? 48000 : 45000;
@@ -290,6 +292,30 @@ START_TEST(the_summary_of_self_fencing_covers_remote_nodes)
     mu_text_buffer_init(&metrics, arena);
     mu_metrics_live_add_status(status, &metrics);
     assert_has(metrics.data, "muster_remote_nodes_unarmed 2\n");
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(a_guest_that_never_answers_is_a_problem)
+{
+    struct mu_state_history *row;
+    struct mu_state_history failure;
+    json_t *status;
+
+    configure("",
+              "<primitive id='vm' class='lsb' type='x'><meta_attributes id='m'><nvpair id='m1' "
+              "name='remote-node' value='guest'/></meta_attributes></primitive>");
+    mu_state_add_remote(&state, "guest", MU_REMOTE_KIND_GUEST)->state = MU_NODE_STATE_DOWN;
+    record("n1", "vm", "start", 0);
+    row = record("n1", "guest", "start", 0);
+    row->rc = 1;
+    row->exit_reason = "refused";
+    failure = *row;
+    failure.slot = MU_SLOT_FAILURE;
+    *mu_state_put_history(&state, &failure) = failure;
+    status = status_get();
+    ck_assert_str_ne(mu_field_text(status, "health"), "healthy");
+    assert_has(render(status, false), "guest on n1   start failed: refused");
     json_decref(status);
 }
 END_TEST
@@ -435,6 +461,7 @@ main(void)
     tcase_add_test(tcase, an_empty_worker_that_is_down_is_named_and_no_outage);
     tcase_add_test(tcase, a_service_on_a_node_without_a_connection_is_unknown_but_no_outage);
     tcase_add_test(tcase, the_summary_of_self_fencing_covers_remote_nodes);
+    tcase_add_test(tcase, a_guest_that_never_answers_is_a_problem);
     tcase_add_test(tcase, the_fencing_pause_comes_first);
     tcase_add_test(tcase, a_mass_outage_is_one_incident_and_its_pause_another);
     tcase_add_test(tcase, only_the_executor_reports_operations_and_attributes);

@@ -876,8 +876,9 @@ add_failure(struct report *report, const struct mu_state_history *failure)
         return;
     }
     instance = find_instance(report, failure->op.resource, node->name);
-    if (instance && instance->is_connection && !instance->is_blocked) {
-        return; /* See show/remote.h. */
+    if (instance && instance->is_connection && !instance->is_blocked &&
+        report->sight->snapshot->config->resources[instance->index].container == MU_CONFIG_NONE) {
+        return; /* See show/remote.h. That of a guest restarts its container, and can run out. */
     }
     if (node->state == MU_NODE_STATE_UNCLEAN && instance && instance->is_unknown) {
         /* A cleanup does not help: only fencing ends this state. */
