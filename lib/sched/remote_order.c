@@ -256,8 +256,11 @@ mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource
         return resource->bundle && is_live_and_up(remote);
     }
     container = remote->connection->container;
+    /* What shares a group with the container never runs inside. If the guest shares the network
+     * of its host, it would report the group's address as active, after every restart. */
     if (is_live_and_up(remote)) {
-        return true;
+        return !container->parent || container->parent->kind != MU_RESOURCE_GROUP ||
+               container->parent != resource->parent;
     }
     if (container->role == MU_ROLE_STOPPED) {
         if (container->assigned != MU_STATE_NONE &&
