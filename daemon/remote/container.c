@@ -65,14 +65,14 @@ orphans_reap(pid_t daemon_pid, const sigset_t *signals)
     }
 }
 
-void
+bool
 mu_remoted_container_enter(void)
 {
     sigset_t signals;
     pid_t pid;
 
     if (getpid() != 1) {
-        return;
+        return false;
     }
     environment_read();
     (void)sigemptyset(&signals);
@@ -88,4 +88,5 @@ mu_remoted_container_enter(void)
     if (pid > 0) {
         orphans_reap(pid, &signals);
     }
+    return true;
 }

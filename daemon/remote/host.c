@@ -250,6 +250,7 @@ lease_open(struct host *host, struct mu_errbuf *err)
         .run_directory = host->config->settings.run_folder,
         .boot_id = host->boot_id,
         .settings_path = host->config->settings_path,
+        .is_first_process = host->config->is_first_process,
         .step = host_step,
         .user = host};
     int error = mu_startup_read_boot_id(host->boot_id, err);

@@ -22,6 +22,7 @@ struct mu_remoted_config {
     const char *settings_path;
     bool has_invalid_settings; /* The daemon then only starts to feed a running watchdog. */
     const char *key_path;      /* Null: the default files. */
+    bool is_first_process;     /* The daemon was started as process 1 of a container. */
 };
 
 /* Runs the daemon, once in a process, and returns its exit status. */

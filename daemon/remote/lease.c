@@ -93,6 +93,10 @@ mu_remoted_lease_recall(const struct mu_remoted_lease *lease, struct mu_remote_m
                   .watchdog_ms = (int64_t)(kept.lease_id & UINT32_MAX)},
         .lease_end_ms = kept.deadline_ms,
         .is_holding = kept.is_holding};
+    /* A container that is started again keeps its files, and has the boot id of its host. */
+    if (lease->config.is_first_process && kept.lease_id == 0) {
+        ret_memory->is_holding = false;
+    }
     return is_known;
 }
 

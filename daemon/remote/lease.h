@@ -16,6 +16,7 @@ struct mu_remoted_lease_config {
     const char *run_directory;
     const char *boot_id;
     const char *settings_path; /* Names the device. It must outlive the process. */
+    bool is_first_process;     /* No process of an earlier run is left. */
     /* Gets the events WATCHDOG, from the loop. */
     void (*step)(void *user, struct mu_remote_event *event);
     void *user;
