@@ -71,6 +71,18 @@ class OnShadow(unittest.TestCase):
         self.assertEqual([[part.get("id") for part in replica] for replica in result.iter("replica")],
                          [["boxed", "box-docker-0", "box-0"], ["boxed", "box-docker-1", "box-1"]])
 
+    def test_the_parts_of_a_bundle_are_listed_before_its_instances(self):
+        (self.top / "crm_resource").symlink_to(PROGRAM)
+        self.assertEqual(self.call("crm_resource -l").replace("*", "").split()[-6:],
+                         ["box-docker-0", "box-0", "box-docker-1", "box-1", "boxed:0", "boxed:1"])
+
+    def test_entries_of_former_nodes_hide_no_history(self):
+        self.call("crm_simulate -LS -u east")
+        former = "".join(f'<node_state id="old-{i}" uname="old-{i}" remote_node="true"/>' for i in range(9))
+        self.shadow.write_text(self.shadow.read_text(encoding="utf-8").replace("<status>", "<status>" + former),
+                               encoding="utf-8")
+        self.assertIn("* Node: EAST:", self.call("crm_mon -1 -o"))
+
     def test_quorum_alone_is_obeyed(self):
         self.call("crm_simulate -L -u east")
         self.assertIn("due to no quorum (blocked)", self.call("crm_simulate -LR -q false"))

@@ -118,10 +118,15 @@ static void
 online_make(struct mu_classic *classic)
 {
     const struct mu_status *status = classic->snapshot->status;
+    uint32_t last = 0;
 
     classic->online =
         mu_arena_new(classic->arena, uint32_t, (size_t)status->nodes_count + 1);
-    for (uint32_t turn = 0; turn <= status->nodes_count; turn++) {
+    /* The status section can have more entries than there are nodes. */
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        last = status->nodes[i].listed > last ? status->nodes[i].listed : last;
+    }
+    for (uint32_t turn = 0; turn <= last; turn++) {
         for (uint32_t i = 0; i < status->nodes_count; i++) {
             if (status->nodes[i].listed == turn &&
                 classic->plan->nodes_before[i].is_online) {

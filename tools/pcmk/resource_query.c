@@ -48,6 +48,26 @@ mu_pcmk_query_list(struct mu_pcmk_look *look)
     return count > 0 ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
 }
 
+/* Pacemaker lists container, address and connection of each replica, and then the instances. */
+static void
+parts_add(struct mu_pcmk_look *look, const struct mu_tree_item *bundle, struct mu_pcmk_list *list)
+{
+    static const unsigned order[] = {MU_TREE_PART_CONTAINER, MU_TREE_PART_ADDRESS,
+                                     MU_TREE_PART_CONNECTION};
+
+    for (size_t i = 0; i < look->classic.replicas.count; i++) {
+        const struct mu_classic_replica *replica = &look->classic.replicas.items[i];
+
+        for (size_t k = 0; replica->bundle == bundle && k < sizeof(order) / sizeof(*order); k++) {
+            const struct mu_tree_item *part = replica->parts[order[k] - MU_TREE_PART_ADDRESS];
+
+            if (part) {
+                *mu_vec_add(look->arena, &list->items) = part->name;
+            }
+        }
+    }
+}
+
 int
 mu_pcmk_query_names(struct mu_pcmk_look *look)
 {
@@ -56,7 +76,10 @@ mu_pcmk_query_names(struct mu_pcmk_look *look)
     size_t at = 0;
 
     while ((one = mu_pcmk_look_next(look, one, &at))) {
-        if (one->children.count == 0) {
+        if (one->kind == MU_RESOURCE_BUNDLE && one->children.count > 0) {
+            parts_add(look, one, &list);
+        } else if (one->children.count == 0 &&
+                   (one->part == MU_TREE_PART_NONE || one->part == MU_TREE_PART_PRIMITIVE)) {
             *mu_vec_add(look->arena, &list.items) = one->name;
         }
     }
