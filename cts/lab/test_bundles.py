@@ -20,6 +20,8 @@ bundle db docker image={image.NAME} replicas=2 promoted-max=1 \\
     storage storage-mapping source-dir-root=/srv/db target-dir=/data \\
     primitive state
 """
+# On a busy machine, a container needs more than the default 20 s to start.
+PATIENCE = ("configure", "op_defaults", f"timeout={DEADLINE_S}s")
 
 
 @unittest.skipUnless(os.path.exists("/usr/bin/podman"), "podman is not installed")
@@ -43,6 +45,7 @@ class Recipe(guide.Runner):
         self.nodes = self.lab.nodes
         self.lab.wait_online()
         self.lab.muster("node1", "configure", "primitive", "power", "stonith:fence_lab")
+        self.lab.muster("node1", *PATIENCE)
         image.build(self.lab, "podman", self.nodes, image.NGINX)
 
     def servers(self):
@@ -66,6 +69,7 @@ class Docker(LabTest):
 
     @classmethod
     def prepare_lab(cls):
+        cls.lab.muster("node1", *PATIENCE)
         image.build(cls.lab, "docker", ["node1", "remote1"], image.STATEFUL)
 
     def containers(self, pattern):
@@ -99,15 +103,27 @@ class Docker(LabTest):
             self.assertTrue(self.lab.files(host, f"/srv/db/{replica}/mark"))
             self.assertIn(f"10.77.0.10{replica[-1]}", self.lab.addresses(host))
 
+        self.assertNotIn("172.17.0.1", self.tool("check").stdout, "docker's bridge is local")
+        self.assertEqual(sorted(line.split(": ")[1].split()[0] for line in
+                                self.good("resource", "locate", "db").splitlines()),
+                         ["node1", "remote1"])
+
+        self.settle()
         dead = promoted.replace("-", "-docker-")
         self.lab.run(before[dead][0], "docker", "kill", dead)
         self.lab.wait(lambda: self.containers(dead).get(dead) not in (None, before[dead]),
                       "the container is replaced")
         self.settle()
         self.wait_promoted()
+        self.assertIn(dead, [one["what"] for one in self.status()["problems"]])
+        self.assertNotRegex(self.good("events"), "bundle node.*(system|journal)ctl")
         del before[dead]
         self.assertLessEqual(before.items(), self.containers("db-").items())
         self.assertEqual(self.lab.events("power-asked"), [])
+
+        [(name, (host, _))] = before.items()
+        self.good("resource", "move", "db", host)
+        self.assertEqual(self.wait_promoted(), name.replace("-docker", ""))
 
         self.good("resource", "stop", "db")
         self.lab.wait(lambda: not self.containers("db-"), "the containers stop")
@@ -134,9 +150,19 @@ location inner-at inner resource-discovery=exclusive inf: guest
                                 "/run/resource-agents/Dummy-inner.state", check=False)
             return done.returncode == 0 and before == self.containers("box") and before
         before = self.lab.wait(running, "the service runs in the guest")
+        self.lab.run("node1", "docker", "cp", "box:/run/muster", "/tmp/used")
         self.lab.run("node1", "docker", "kill", "box")
         self.lab.wait(lambda: running() not in (False, {}, before), "it runs in a new container")
         self.assertEqual(self.lab.events("power-asked"), [])
+
+        # A container with the files of an earlier run has nothing that must move before it exits.
+        self.lab.run("node1", "docker", "run", "-d", "--name", "used", "--network", "none",
+                     "-v", "/tmp/used:/run/muster", "-v", "/etc/pacemaker:/etc/pacemaker",
+                     image.NAME, "/usr/sbin/muster-remoted")
+        self.lab.wait(lambda: "listening" in self.lab.run("node1", "docker", "logs", "used").stderr,
+                      "the daemon has started")
+        self.lab.run("node1", "docker", "kill", "--signal", "TERM", "used")
+        self.assertEqual(self.lab.run("node1", "docker", "wait", "used").stdout, "0\n")
 
 
 if __name__ == "__main__":
