@@ -94,6 +94,7 @@ cluster_start(const struct mu_store_content *content)
 static char *
 release_copy(const struct mu_stage *stage, const char *name)
 {
+    const char *top = getenv("srcdir");
     char program[] = "cp";
     char options[][24] = {"-R", "--no-preserve=mode"};
     char source[1024];
@@ -102,7 +103,7 @@ release_copy(const struct mu_stage *stage, const char *name)
     int status;
     pid_t pid;
 
-    (void)mu_text_format(source, sizeof(source), "%s/%s", MU_STORED_DIRECTORY, name);
+    (void)mu_text_format(source, sizeof(source), "%s/cts/stored/%s", top ? top : ".", name);
     (void)mu_text_format(target, 128, "%s/state", stage->folder);
     ck_assert_int_eq(posix_spawnp(&pid, program, NULL, NULL, arguments, (char *[]){NULL}), 0);
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
