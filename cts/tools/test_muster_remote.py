@@ -13,6 +13,9 @@ from on_file import DUMMY, OnFile, run_tests  # noqa: E402
 REMOTE = "ocf:pacemaker:remote"
 ALPHA = ('<node_state id="alpha" uname="alpha" in_ccm="true" crmd="online" join="member" '
          'expected="member"/>')
+CONNECTED = ('<lrm><lrm_resources><lrm_resource id="w1" class="ocf" provider="pacemaker" '
+             'type="remote"><lrm_rsc_op id="w1_last_0" operation="start" interval="0" call-id="1" '
+             'rc-code="0" op-status="0"/></lrm_resource></lrm_resources></lrm>')
 MONITOR = "op monitor interval=10s"
 
 
@@ -155,6 +158,16 @@ class Remote(OnFile):
                                     "standby", "w1"))["steps"][-1]
         self.assertEqual([(one["from"], one["to"]) for one in step["changes"]], [("w1", "stopped")])
         self.assertEqual([one["rsc"] for one in step["not_running"]], [step["changes"][0]["rsc"]])
+
+    def test_a_simulation_tells_where_a_connection_was(self):
+        self.load(f"node alpha\nnode beta\nprimitive power stonith:fence_lab\n"
+                  f"primitive w1 {REMOTE}\nlocation there w1 100: beta\n")
+        beta = ALPHA.replace("alpha", "beta").replace("/>", f">{CONNECTED}</node_state>")
+        self.write("cib.xml", self.content().replace(
+            "<status/>", f'<status>{ALPHA}{beta}<node_state id="w1" uname="w1" '
+            'remote_node="true" muster-remote-state="online"/></status>'))
+        text = self.good("simulate", "quorum=true", "node-down", "beta")
+        self.assertIn("w1: beta -> alpha", text)
 
     def test_check_counts_probes(self):
         self.load("".join(f"primitive w{i} {REMOTE}\nprimitive s{i} {DUMMY} {MONITOR}\n"

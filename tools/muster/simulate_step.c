@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "sched/history.h"
 #include "sched/intent.h"
 #include "tools/common/line_fold.h"
 #include "tools/common/output.h"
@@ -24,6 +25,7 @@ enum { ROUNDS_MAX = 8 };
 /* What is done about an event. */
 struct step {
     struct mu_simulation *simulation;
+    const struct mu_snapshot *event; /* The state right after the event. */
     const struct mu_plan *first; /* The plan right after the event. */
     const struct mu_plan *last;  /* The one that has nothing to do. */
     const uint32_t *matches;     /* For each instance of 'first', its index in 'last'. */
@@ -212,6 +214,35 @@ place_text(const struct step *step, uint32_t node, enum mu_role role)
                         role == MU_ROLE_PROMOTED ? " (promoted)" : "");
 }
 
+/* A plan does not count the connections of a lost member. Returns the member that had the
+ * instance 'index' of the first plan, if that is a connection; or MU_PLAN_NONE. */
+static uint32_t
+lost_host_find(const struct step *step, uint32_t index)
+{
+    const struct mu_plan_instance *instance = &step->first->instances[index];
+    const struct mu_status *status = step->event->status;
+
+    if (instance->config == MU_PLAN_NONE ||
+        step->event->config->resources[instance->config].remote_node == MU_CONFIG_NONE) {
+        return MU_PLAN_NONE;
+    }
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_status_node *node = &status->nodes[i];
+        const struct mu_status_resource *known =
+            node->is_remote || node->is_member ? NULL : mu_history_find(node, instance->id);
+        int32_t start = 0;
+        int32_t stop = 0;
+
+        if (known) {
+            mu_history_active_range(known, &start, &stop);
+        }
+        if (start > stop) {
+            return i;
+        }
+    }
+    return MU_PLAN_NONE;
+}
+
 static void
 changes_tell(const struct step *step, json_t *changes)
 {
@@ -229,7 +260,9 @@ changes_tell(const struct step *step, json_t *changes)
         if (i > 0 && first->before[i - 1].index == index) {
             continue; /* Active more than once: told already. */
         }
-        (void)is_active(first, index, &from, &role_from);
+        if (!is_active(first, index, &from, &role_from)) {
+            from = lost_host_find(step, index);
+        }
         (void)is_active(step->last, step->matches[index], &to, &role_to);
         if (from == to && (role_from == MU_ROLE_PROMOTED) ==
                               (role_to == MU_ROLE_PROMOTED)) {
@@ -348,7 +381,7 @@ void
 mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
                         unsigned number, json_t *steps)
 {
-    struct step step = {.simulation = simulation};
+    struct step step = {.simulation = simulation, .event = simulation->snapshot};
     json_t *changes = steps ? json_array() : NULL;
     json_t *waiting = steps ? json_array() : NULL;
     const struct mu_plan *plan;
