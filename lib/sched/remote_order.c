@@ -239,6 +239,18 @@ will_stop(const struct mu_sched_node *guest)
 }
 
 bool
+mu_remote_order_may_migrate(const struct mu_sched *sched, uint32_t source, uint32_t target)
+{
+    const struct mu_sched_node *from = &sched->nodes[source];
+    const struct mu_sched_node *to = &sched->nodes[target];
+
+    if (from->is_live && from->needs_reset) {
+        return false;
+    }
+    return !to->is_live || !to->is_guest || (is_live_and_up(to) && !will_stop(to));
+}
+
+bool
 mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
     const struct mu_sched_node *remote = &sched->nodes[node];

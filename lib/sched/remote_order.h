@@ -18,6 +18,10 @@ void mu_remote_order_run(struct mu_sched *sched);
 bool mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
                            uint32_t node);
 
+/* Tells whether a live migration can rely on its two nodes. Pacemaker plans one even from a guest
+ * that is being fenced, or to one that is not up; a live cluster stops and starts instead. */
+bool mu_remote_order_may_migrate(const struct mu_sched *sched, uint32_t source, uint32_t target);
+
 /* Tells whether 'node' is a machine whose connection has failed and cannot be restored. */
 bool mu_remote_order_is_failed(const struct mu_sched *sched, const struct mu_sched_node *node);
 

@@ -12,6 +12,7 @@
 #include "sched/fence.h"
 #include "sched/migrate.h"
 #include "sched/recurring.h"
+#include "sched/remote_order.h"
 
 /* What a primitive's steps depend on. */
 struct move {
@@ -450,7 +451,8 @@ primitive_act(struct mu_sched *sched, struct mu_sched_resource *resource)
         /* What is just being stopped has nothing left to take along. */
         move.may_migrate =
             !resource->is_stop_pending &&
-            mu_migrate_is_possible(sched, resource, move.current);
+            mu_migrate_is_possible(sched, resource, move.current) &&
+            mu_remote_order_may_migrate(sched, move.current, resource->assigned);
     }
     if (is_multiply_active(sched, resource, &move)) {
         resource->is_multiply_active = true;
