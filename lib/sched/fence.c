@@ -298,7 +298,8 @@ guests_fence(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
 
-        if (node->is_guest && node->needs_reset && !node->is_in_maintenance &&
+        if (node->is_guest && node->needs_reset &&
+            !(node->is_in_maintenance && (node->is_live || node->replica)) &&
             mu_node_state_may_fence(sched, i)) {
             guest_fence(sched, node);
         }

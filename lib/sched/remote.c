@@ -188,6 +188,7 @@ stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
     }
     if (!container && mu_node_state_is_to_end(sched, node->index)) {
         node->is_held = false;
+        mu_node_state_read_modes(sched, node);
         mu_node_state_set_requested(sched, node->index);
     }
 }
@@ -263,7 +264,8 @@ former_guest_judge(struct mu_sched *sched, const struct mu_sched_resource *conne
     if (container->is_managed && (container->running_on.count > 0 || node->running.count > 0) &&
         node->status->remote_state != MU_REMOTE_STATE_DOWN &&
         (container->is_failed || unclean_host(sched, container) ||
-         (connection->is_failed && !node->is_online))) {
+         (connection->is_failed && !node->is_online &&
+          (node->is_live || node->running.count > 0)))) {
         node->is_online = false;
         node->needs_reset = true;
         container->is_failed = true;
