@@ -52,6 +52,8 @@ class RemoteJobs(LabTest):
         for node in self.lab.nodes:
             self.assertEqual(self.good("job", "output", "--follow", job, node=node),
                              "".join(f"{number + 1}\n" for number in range(20000)))
+        self.assertIn("run the command on a cluster member",
+                      self.tool("job", "output", job, node="remote1").stderr)
 
     def test_a_stop_of_the_connection_returns_its_tasks(self):
         job = self.submit("--", "sh", "-c", "echo up; exec sleep 600")

@@ -288,8 +288,11 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     }
     if (who->uid != 0 && found.results->owner != mu_job_results_owner(who->user)) {
         mu_api_access_refuse(api, call->client, -EACCES,
-                             "permission denied: only the job's owner and root can read its "
-                             "output");
+                             *who->remote_node
+                                 ? "permission denied: a remote node cannot read the output of "
+                                   "jobs; run the command on a cluster member"
+                                 : "permission denied: only the job's owner and root can read its "
+                                   "output");
         return;
     }
     if (!task_check(api, call, &found, false)) {
