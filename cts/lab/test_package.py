@@ -74,6 +74,21 @@ class Package(unittest.TestCase):
                                *self.packages], capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_a_remote_node_needs_no_corosync_and_a_member_can_become_one(self):
+        def ask(name, *words):
+            package = next(path for path in self.packages if f"/{name}_" in path)
+            return subprocess.run(["dpkg-deb", words[0], package, *words[1:]], check=True,
+                                  capture_output=True, text=True).stdout
+
+        def files(name):
+            paths = (line.split()[5] for line in ask(name, "--contents").splitlines())
+            return {path for path in paths if not path.startswith("./usr/share/doc/")}
+
+        self.assertNotRegex(ask("muster-remote", "--field", "Pre-Depends", "Depends", "Recommends"),
+                            "corosync|libcfg|libcmap|libcpg|quorum")
+        self.assertIn("./usr/sbin/muster-remoted", files("muster-remote"))
+        self.assertEqual(files("muster-remote") - files("muster"), set())
+
     def test_install_upgrade_and_purge(self):
         machine = Machine()
         self.addCleanup(machine.end)
