@@ -1346,10 +1346,12 @@ own_obstacle(const struct mu_why *why, uint32_t instance, uint32_t node,
     return worst ? mu_why_reason(why, worst, node) : NULL;
 }
 
-/* The obstacle on the first usable node, with its name unless all have it. */
+/* The obstacle on the first usable node, with its name unless all have it. Of a replica, what
+ * drives it from its host is told: the other hosts are only full. */
 static const char *
 nodes_obstacle(const struct mu_why *why, uint32_t instance)
 {
+    bool is_replica = mu_why_bundle_of(why, instance) != NULL;
     const char *first = NULL;
     uint32_t first_node = 0;
     bool is_shared = true;
@@ -1362,10 +1364,13 @@ nodes_obstacle(const struct mu_why *why, uint32_t instance)
         }
         text = own_obstacle(why, instance, node, false);
         is_shared = is_shared && text && (!first || strcmp(first, text) == 0);
-        if (text && !first) {
+        if (text && (!first || (is_replica && node == why->plan->instances[instance].current))) {
             first = text;
             first_node = node;
         }
+    }
+    if (is_replica && is_shared && first && after_prefix(first, "the node")) {
+        return mu_text_make(why->arena, "every available node%s", after_prefix(first, "the node"));
     }
     return !first || is_shared ? first : mu_why_on_node(why, first_node, first);
 }
