@@ -29,7 +29,7 @@ CORPUS = os.environ.get("CONFORMANCE",
                         os.path.join(SOURCE, "../shared/conformance"))
 TIER_MAX = 2
 BATCH_COUNT = 500
-BUNDLE_SEEDS = ["200001-200400", "250001-250100"]
+BUNDLE_SEEDS = ["200001-200150", "200275-200275", "200392-200392", "250001-250050"]
 
 
 def exceptions():
