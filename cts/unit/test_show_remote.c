@@ -356,6 +356,8 @@ START_TEST(the_fencing_pause_comes_first)
     assert_has(lines.lines.items[0].text, "FENCING PAUSED");
     ck_assert_str_eq(mu_top_view_selected(&input, &view, &screen), "w[11-110]");
     ck_assert_int_eq(screen, MU_TOP_VIEW_MAIN);
+    assert_has(lines.lines.items[2 + MEMBERS].text, "w[1-10,111-200]");
+    ck_assert_ptr_null(strstr(lines.lines.items[2 + MEMBERS].text, "load unknown"));
     json_decref(folded);
     json_decref(status);
 }

@@ -201,7 +201,7 @@ summarize_nodes(const struct fold *fold, const index_vec *members)
     set_number(summary, "resources", resources);
     set_text(summary, "connection_host", count_hosts(fold, members));
     set_text(summary, "container", NULL);
-    set_text(summary, "load", NULL);
+    (void)json_object_del(summary, "load"); /* Null would mean that it is unknown. */
     if (is_overloaded && !mu_field_text(first, "reason")) {
         set_text(summary, "reason", "overloaded");
     }
