@@ -320,6 +320,19 @@ START_TEST(a_guest_that_never_answers_is_a_problem)
 }
 END_TEST
 
+START_TEST(connections_are_summarized_before_their_nodes_are_known)
+{
+    json_t *status = status_get();
+    json_t *nodes = json_object_get(status, "nodes");
+
+    while (json_array_size(nodes) > MEMBERS) {
+        ck_assert_int_eq(json_array_remove(nodes, MEMBERS), 0);
+    }
+    assert_has(render(status, false), "200 connections");
+    json_decref(status);
+}
+END_TEST
+
 START_TEST(the_fencing_pause_comes_first)
 {
     struct mu_top_view view = {.width = 100, .height = 24};
@@ -464,6 +477,7 @@ main(void)
     tcase_add_test(tcase, a_service_on_a_node_without_a_connection_is_unknown_but_no_outage);
     tcase_add_test(tcase, the_summary_of_self_fencing_covers_remote_nodes);
     tcase_add_test(tcase, a_guest_that_never_answers_is_a_problem);
+    tcase_add_test(tcase, connections_are_summarized_before_their_nodes_are_known);
     tcase_add_test(tcase, the_fencing_pause_comes_first);
     tcase_add_test(tcase, a_mass_outage_is_one_incident_and_its_pause_another);
     tcase_add_test(tcase, only_the_executor_reports_operations_and_attributes);

@@ -489,6 +489,21 @@ index_resources(struct fold *fold)
     }
 }
 
+/* Before the cluster has started, the status lists the connections but not their nodes. */
+static size_t
+count_connections(const json_t *resources)
+{
+    const json_t *one;
+    size_t count = 0;
+    size_t i;
+
+    json_array_foreach(resources, i, one)
+    {
+        count += mu_field_text(one, "remote_node") != NULL;
+    }
+    return count;
+}
+
 json_t *
 mu_status_fold(const json_t *status, struct mu_arena *arena)
 {
@@ -507,7 +522,8 @@ mu_status_fold(const json_t *status, struct mu_arena *arena)
         remote_count += mu_status_fold_is_remote(node);
         (void)mu_index_add(&fold.node_index, text_of(node, "name"), (uint32_t)i);
     }
-    if (remote_count <= MU_STATUS_FOLD_REMOTE_MAX) {
+    if (remote_count <= MU_STATUS_FOLD_REMOTE_MAX &&
+        count_connections(fold.resources) <= MU_STATUS_FOLD_REMOTE_MAX) {
         return NULL;
     }
     index_resources(&fold);
