@@ -12,6 +12,7 @@
 #include "model/ticket_edit.h"
 #include "replica/apply.h"
 #include "replica/fence.h"
+#include "replica/guest_record.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
@@ -393,6 +394,7 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
     struct mu_state *state = apply->state;
     const struct mu_state_node *found =
         mu_state_find_node_by_name(state, body->node);
+    const char *container;
 
     if (!found) {
         (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
@@ -403,6 +405,14 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
                       "cannot fence node \"%s\": fencing is disabled; set "
                       "the property fencing-enabled=true",
                       body->node);
+        return -EPROTO;
+    }
+    container = mu_guest_record_find_unmanaged(state, found);
+    if (container) {
+        mu_errbuf_set(err,
+                      "cannot fence node \"%s\": its resource \"%s\" is unmanaged or in "
+                      "maintenance; manage the resource, or end the maintenance",
+                      body->node, container);
         return -EPROTO;
     }
     (void)mu_state_set_attribute(state, mu_state_get_node(state, found->id),

@@ -3,6 +3,7 @@
 
 #include "replica/evidence.h"
 #include "replica/remotes.h"
+#include "replica/safety.h"
 
 enum { RC_ERROR = 1 }; /* OCF_ERR_GENERIC */
 
@@ -12,6 +13,26 @@ bool
 mu_guest_record_is_open(const struct mu_state_node *guest)
 {
     return guest->state != MU_NODE_STATE_DOWN || mu_state_get_attribute(guest, REQUEST);
+}
+
+const char *
+mu_guest_record_find_unmanaged(const struct mu_state *state, const struct mu_state_node *guest)
+{
+    const char *container = mu_remotes_find_container(state, guest);
+
+    if (!container || !mu_safety_is_managed(state, container)) {
+        return container;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *last =
+            mu_evidence_find_last(state, state->nodes[i].id, container);
+
+        if (last && mu_evidence_hold(state, last) == MU_HOLD_YES &&
+            mu_safety_is_said_of(state, &state->nodes[i], "maintenance")) {
+            return container;
+        }
+    }
+    return NULL;
 }
 
 void

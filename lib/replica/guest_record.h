@@ -13,6 +13,11 @@
 /* Tells whether 'guest' is not down, or a request to fence it has not been answered. */
 bool mu_guest_record_is_open(const struct mu_state_node *guest);
 
+/* Returns the container of 'guest' if the cluster may not stop it, because it is unmanaged or its
+ * host is in maintenance; else null. */
+const char *mu_guest_record_find_unmanaged(const struct mu_state *state,
+                                           const struct mu_state_node *guest);
+
 /* If a user has asked to fence 'guest', which is down for the reason 'how', withdraws that request
  * and records the fencing as done. */
 void mu_guest_record_fencing(struct mu_apply *apply, struct mu_state_node *guest, const char *how);
