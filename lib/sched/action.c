@@ -154,11 +154,20 @@ policy_effective(struct mu_sched *sched, struct mu_sched_resource *resource)
     return MU_QUORUM_IGNORE;
 }
 
-/* Active everywhere it is recorded, on nodes that can be trusted. */
+/* Tells whether it is active in this partition. An offline guest whose container has not been
+ * found here may be in the other one. */
 static bool
-is_active(const struct mu_sched_resource *resource)
+is_active(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
-    return resource->running_on.count > 0;
+    for (size_t i = 0; i < resource->running_on.count; i++) {
+        const struct mu_sched_node *node = &sched->nodes[resource->running_on.items[i]];
+
+        if (!node->is_guest || node->was_online ||
+            node->connection->container->running_on.count > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void
@@ -205,7 +214,7 @@ runnable_update(struct mu_sched *sched, struct mu_sched_action *action)
         mu_action_clear(action, runnable);
         break;
     case MU_QUORUM_FREEZE:
-        if (!is_active(resource) || resource->next_role > resource->role) {
+        if (!is_active(sched, resource) || resource->next_role > resource->role) {
             mu_action_clear(action, runnable);
         }
         break;
