@@ -79,5 +79,15 @@ def fenced_without_quorum(case: Case) -> Iterator[Trial]:
         yield case.edited(option_add, case.cib.find("configuration/crm_config"))
 
 
+def removed_on_fail(case: Case) -> Iterator[Trial]:
+    """Pacemaker applies on-fail from op_defaults to a connection that has left the configuration,
+    and may block it for good. Muster stops it."""
+    pairs = [pair for pair in case.cib.iterfind("configuration/op_defaults//nvpair")
+             if pair.get("name") == "on-fail"]
+    if pairs and any(one.get("id") not in case.tops
+                     for one in case.cib.iterfind("status//lrm_resource[@type='remote']")):
+        yield case.without(*pairs)
+
+
 CLASSES = [nameless_node, unread_mode, into_closed_guest, active_twice_in_move,
-           stranded_in_group, fenced_without_quorum]
+           stranded_in_group, fenced_without_quorum, removed_on_fail]
