@@ -16,8 +16,10 @@
 
 #include "base/limits.h"
 #include "base/prng.h"
+#include "base/text.h"
 #include "cts/unit/stage.h"
 #include "daemon/exec/exec.h"
+#include "daemon/exec/exec_replica.h"
 #include "sys/agent_lease.h"
 #include "sys/clock.h"
 
@@ -1234,6 +1236,30 @@ START_TEST(helpers_are_looked_for_where_they_are_installed)
 }
 END_TEST
 
+START_TEST(a_probe_without_podman_finds_it_not_installed)
+{
+    struct mu_exec_request request = {
+        .op = {.resource = "web-podman-0", .name = "monitor"},
+        .provider = "heartbeat",
+        .type = "podman"};
+    struct mu_errbuf err = {0};
+    struct mu_arena arena;
+    char *envp[2] = {NULL, NULL};
+
+    mu_arena_init(&arena, 1 << 20);
+    ck_assert_int_eq(mu_exec_replica_check_runtime(&arena, &request, envp, stage.folder, &err),
+                     -ENOENT);
+    request.op.interval_ms = 1000; /* A container that was running has really failed. */
+    ck_assert_int_eq(mu_exec_replica_check_runtime(&arena, &request, envp, stage.folder, &err), 0);
+    request.op.interval_ms = 0;
+    ck_assert_int_eq(symlink("/bin/sh", mu_text_make(&arena, "%s/podman", stage.folder)), 0);
+    ck_assert_int_eq(mu_exec_replica_check_runtime(&arena, &request, envp, stage.folder, &err), 0);
+    envp[0] = mu_arena_strdup(&arena, mu_text_make(&arena, "PATH=/missing:%s", stage.folder));
+    ck_assert_int_eq(mu_exec_replica_check_runtime(&arena, &request, envp, "", &err), 0);
+    mu_arena_done(&arena);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -1287,6 +1313,7 @@ main(void)
     tcase_add_test(tcase, nodes_are_switched_at_once_where_that_is_allowed);
     tcase_add_test(tcase, fencing_does_not_wait_for_a_monitor_of_its_device);
     tcase_add_test(tcase, lsb_codes_are_translated);
+    tcase_add_test(tcase, a_probe_without_podman_finds_it_not_installed);
     tcase_add_test(tcase, helpers_are_looked_for_where_they_are_installed);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);

@@ -296,7 +296,7 @@ command_make(struct mu_exec_op *op, struct mu_agent_command *ret_command,
         error = mu_agent_ocf_command(&context, ret_command, err);
         return error ? error
                      : mu_exec_replica_check_runtime(context.arena, &request, ret_command->envp,
-                                                     err);
+                                                     MU_EXEC_OCF_PATH, err);
     case MU_AGENT_LSB:
     case MU_AGENT_SERVICE:
         return mu_agent_lsb_command(&context, ret_command, err);

@@ -15,8 +15,6 @@
 
 /* In the image, which has the package's paths whatever the prefix of this host is. */
 #define DAEMON_PATH "/usr/sbin/muster-remoted"
-/* What the shell library of the agents adds to their PATH. */
-#define OCF_PATH "/sbin:/bin:/usr/sbin:/usr/bin"
 
 static int
 key_store(const char *path, const struct mu_exec_request *request, struct mu_errbuf *err)
@@ -72,7 +70,7 @@ is_in_path(struct mu_arena *arena, const char *program, const char *path)
 
 int
 mu_exec_replica_check_runtime(struct mu_arena *arena, const struct mu_exec_request *request,
-                              char *const *envp, struct mu_errbuf *err)
+                              char *const *envp, const char *more_path, struct mu_errbuf *err)
 {
     static const char variable[] = "PATH=";
     bool is_found;
@@ -82,7 +80,7 @@ mu_exec_replica_check_runtime(struct mu_arena *arena, const struct mu_exec_reque
         !mu_text_equal_or_null(request->type, "podman")) {
         return 0;
     }
-    is_found = is_in_path(arena, "podman", OCF_PATH);
+    is_found = is_in_path(arena, "podman", more_path);
     for (; !is_found && *envp; envp++) {
         is_found = strncmp(*envp, variable, strlen(variable)) == 0 &&
                    is_in_path(arena, "podman", *envp + strlen(variable));

@@ -20,11 +20,15 @@
 MU_NODISCARD int mu_exec_replica_prepare(struct mu_arena *arena, const char *run_directory,
                                          struct mu_exec_request *request, struct mu_errbuf *err);
 
+/* What the shell library of the agents adds to their PATH. */
+#define MU_EXEC_OCF_PATH "/sbin:/bin:/usr/sbin:/usr/bin"
+
 /* Returns -ENOENT with a message if 'request' probes a podman container, and an agent with the
- * environment 'envp' would not find podman; else 0. That agent would report a failed container,
- * and the cluster would restart the container where it really runs. */
+ * environment 'envp' would find podman neither in its PATH nor in 'more_path'; else 0. That agent
+ * would report a failed container, and the cluster would restart it where it really runs. */
 MU_NODISCARD int mu_exec_replica_check_runtime(struct mu_arena *arena,
                                                const struct mu_exec_request *request,
-                                               char *const *envp, struct mu_errbuf *err);
+                                               char *const *envp, const char *more_path,
+                                               struct mu_errbuf *err);
 
 #endif /* MU_DAEMON_EXEC_EXEC_REPLICA_H */
