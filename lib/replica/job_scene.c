@@ -24,6 +24,7 @@ struct making {
     /* Chains the plan's starts and stops by node. Positions are counted from 1. */
     struct mu_map first_action; /* By node ID. */
     uint32_t *next_action;      /* Parallel to the actions. */
+    struct mu_map targets;      /* Of live migrations; only while services are counted. */
 };
 
 struct names {
@@ -306,7 +307,7 @@ services_count(const struct making *making, const struct mu_state_node *node,
 
         if (row->slot != MU_SLOT_LAST ||
             strcmp(row->agent.class_name, "stonith") == 0 ||
-            mu_safety_hold(state, node, row->op.resource) != MU_HOLD_YES) {
+            mu_safety_hold_given(state, node, row->op.resource, &making->targets) != MU_HOLD_YES) {
             continue;
         }
         primitive = mu_state_find_primitive(state->config, row->op.resource);
@@ -326,7 +327,8 @@ services_count(const struct making *making, const struct mu_state_node *node,
         uint32_t primitive;
 
         if (action->task != MU_TASK_START || action->run != MU_RUN_WAITING ||
-            mu_safety_hold(state, node, action->op.resource) == MU_HOLD_YES) {
+            mu_safety_hold_given(state, node, action->op.resource, &making->targets) ==
+                MU_HOLD_YES) {
             continue;
         }
         primitive = mu_state_find_primitive(state->config, action->op.resource);
@@ -574,6 +576,9 @@ mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, in
     scene.memo->arena = arena;
     scene.nodes = mu_arena_new(arena, struct mu_job_node, state->nodes_count + 1);
     actions_chain(&making);
+    if (has_services) {
+        making.targets = mu_safety_list_targets(arena, state);
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         struct mu_job_node *to = &scene.nodes[scene.nodes_count];

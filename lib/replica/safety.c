@@ -85,6 +85,40 @@ mu_safety_hold(const struct mu_state *state, const struct mu_state_node *node,
     return hold_find(state, node, resource, true);
 }
 
+struct mu_map
+mu_safety_list_targets(struct mu_arena *arena, const struct mu_state *state)
+{
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+    const struct mu_state_node *node;
+    struct mu_map targets;
+
+    mu_map_init(&targets, arena);
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        if (state->pending_ops[i].task == MU_TASK_MIGRATE_TO &&
+            (node = mu_state_find_node_by_name(state, state->pending_ops[i].migrate_target))) {
+            *mu_map_at(&targets, node->id) = 1;
+        }
+    }
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        *mu_map_at(&targets, state->moves[i].target_id) = 1;
+    }
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (strcmp(row->op.name, "migrate_to") == 0 &&
+            (node = mu_state_find_node_by_name(state, row->migrate_target))) {
+            *mu_map_at(&targets, node->id) = 1;
+        }
+    }
+    return targets;
+}
+
+enum mu_hold
+mu_safety_hold_given(const struct mu_state *state, const struct mu_state_node *node,
+                     const char *resource, const struct mu_map *targets)
+{
+    return hold_find(state, node, resource, mu_map_find(targets, node->id) != 0);
+}
+
 static void
 target_add(struct subject *subject, const char *name)
 {

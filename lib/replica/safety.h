@@ -11,6 +11,7 @@
  * cluster slow, never unsafe. */
 
 #include "base/errbuf.h"
+#include "base/map.h"
 #include "replica/evidence.h"
 #include "replica/state.h"
 
@@ -18,6 +19,13 @@
 enum mu_hold mu_safety_hold(const struct mu_state *state,
                             const struct mu_state_node *node,
                             const char *resource);
+
+/* Returns the IDs of the nodes to which a live migration might have brought anything. */
+struct mu_map mu_safety_list_targets(struct mu_arena *arena, const struct mu_state *state);
+
+/* As mu_safety_hold(), but visits the other nodes only for one of these 'targets'. */
+enum mu_hold mu_safety_hold_given(const struct mu_state *state, const struct mu_state_node *node,
+                                  const char *resource, const struct mu_map *targets);
 
 /* Tells whether 'node' holds any resource, or might by an operation or a live migration. */
 bool mu_safety_holds_any(const struct mu_state *state, const struct mu_state_node *node);
