@@ -31,7 +31,8 @@ struct mu_sim_write {
     struct mu_sim_record record;
 };
 
-enum { MU_SIM_RECORDS_MAX = 256, MU_SIM_STEPS_MAX = 1024 };
+/* The steps of two records stay, and up to 1,024 follow each. */
+enum { MU_SIM_RECORDS_MAX = 256, MU_SIM_STEPS_MAX = 4096 };
 
 struct mu_sim_disk {
     struct mu_span epoch;
