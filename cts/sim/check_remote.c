@@ -122,7 +122,7 @@ was_ever_unconfigured(const struct mu_sim *sim, uint32_t machine)
 void
 mu_check_remote_fenced(struct mu_sim *sim, uint32_t machine, const char *how)
 {
-    const struct mu_sim_machine *self = &sim->remotes.machines[machine];
+    struct mu_sim_machine *self = &sim->remotes.machines[machine];
     bool is_healthy = self->daemon && (self->troubled_us == 0 ||
                                        sim->world.now_us - self->troubled_us > GRUDGE_US);
 
@@ -131,6 +131,10 @@ mu_check_remote_fenced(struct mu_sim *sim, uint32_t machine, const char *how)
                     self->name);
     } else if (how && is_healthy && !was_ever_unconfigured(sim, machine)) {
         mu_sim_fail(sim, "R5: %s fences %s, which is healthy and reachable", how, self->name);
+    } else if (how && !is_healthy && sim->options.device == MU_SIM_LEASE_DEVICE_HANGS &&
+               self->troubled_us < sim->world.now_us) {
+        /* An attempt that times out can still take effect, so the fencing has to go on. */
+        self->troubled_us = sim->world.now_us;
     }
 }
 
