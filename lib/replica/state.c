@@ -709,7 +709,7 @@ mu_state_find_request(const struct mu_state *state, uint64_t incarnation,
 }
 
 static struct mu_state_fence *
-fence_find(struct mu_state *state, uint32_t target_id, bool is_on)
+fence_find(const struct mu_state *state, uint32_t target_id, bool is_on)
 {
     for (uint32_t i = 0; i < state->fences_count; i++) {
         struct mu_state_fence *fence = &state->fences[i];
@@ -725,7 +725,7 @@ fence_find(struct mu_state *state, uint32_t target_id, bool is_on)
 }
 
 struct mu_state_fence *
-mu_state_find_fence(struct mu_state *state, uint32_t target_id)
+mu_state_find_fence(const struct mu_state *state, uint32_t target_id)
 {
     return fence_find(state, target_id, false);
 }

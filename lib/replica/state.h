@@ -613,7 +613,7 @@ bool mu_state_find_request(const struct mu_state *state, uint64_t incarnation,
 
 /* Returns the fencing of node 'target_id' that has not ended, or null. That it
  * is let in again ("on") is no fencing. */
-struct mu_state_fence *mu_state_find_fence(struct mu_state *state,
+struct mu_state_fence *mu_state_find_fence(const struct mu_state *state,
                                            uint32_t target_id);
 
 /* Likewise the unfencing of it. */
