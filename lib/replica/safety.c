@@ -226,16 +226,26 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
         value = mu_config_lookup(&entry->attributes, "resource-discovery-enabled", &input, NULL);
     }
     return entry && entry->connection != MU_CONFIG_NONE &&
-           mu_config_bundle_of(config, primitive) == MU_CONFIG_NONE &&
+           (config->resources[primitive].is_implied ||
+            mu_config_bundle_of(config, primitive) == MU_CONFIG_NONE) &&
            (!value || mu_text_parse_bool(value, &is_enabled) < 0 || is_enabled);
+}
+
+/* On a remote or guest node, only the scheduler knows which parts of a bundle need a probe. */
+static bool
+is_probe_required(const struct mu_state *state, uint32_t primitive,
+                  const struct mu_state_node *node)
+{
+    return mu_safety_may_probe(state, state->config, primitive, node) &&
+           (!state->config || primitive == MU_CONFIG_NONE || mu_state_is_voter(node) ||
+            !state->config->resources[primitive].is_implied);
 }
 
 static bool
 is_probed_on(const struct mu_state *state, const struct mu_state_node *node,
              const struct subject *subject)
 {
-    return subject->is_probed_everywhere &&
-           mu_safety_may_probe(state, state->config, subject->primitive, node);
+    return subject->is_probed_everywhere && is_probe_required(state, subject->primitive, node);
 }
 
 /* Tells whether a remote node that is not connected might run more than its record names. */
@@ -840,7 +850,7 @@ unseen_find(const struct mu_state *state, const struct mu_state_node *node)
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE &&
             resource->agent_class != MU_AGENT_FENCE &&
-            mu_safety_may_probe(state, config, i, node) &&
+            is_probe_required(state, i, node) &&
             !is_looked_for(state, node, resource->id) &&
             mu_safety_is_probed_everywhere(config, i)) {
             return resource->id;
