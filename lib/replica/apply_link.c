@@ -633,13 +633,24 @@ attempts_tick(struct mu_apply *apply, int64_t skipped_ms)
     }
 }
 
+/* A cold start has found a guest that was removed together with its container. The stop of that
+ * container is planned anyway. A fencing would find no device, and hold up that of the host. */
+static bool
+is_leftover(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const char *container = mu_remotes_find_container(state, node);
+
+    return node->state == MU_NODE_STATE_UNKNOWN && container &&
+           mu_state_find_primitive(state->config, container) == MU_CONFIG_NONE;
+}
+
 /* No plan starts the connection: it is removed, or ordered after something that cannot start. */
 static bool
 is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
     return state->time_ms - node->remote.failed_ms >= ABANDONED_MS &&
            node->remote.retry_ms == 0 && mu_safety_is_managed(state, node->name) &&
-           !mu_runner_may_plan(state, node->name, MU_TASK_START);
+           !is_leftover(state, node) && !mu_runner_may_plan(state, node->name, MU_TASK_START);
 }
 
 void
