@@ -501,29 +501,40 @@ mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick, in
     rows_remove(apply);
 }
 
+/* A plan has no probes for a node that it fences. */
+static bool
+is_probe_or_fencing(const struct mu_state_action *action)
+{
+    return (action->task == MU_TASK_MONITOR && action->op.interval_ms == 0) ||
+           action->task == MU_TASK_FENCE_REBOOT || action->task == MU_TASK_FENCE_OFF;
+}
+
 void
 mu_apply_remote_plan(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
-    bool *has_probe;
+    bool *is_open;
 
     if (state->remotes_count == 0) {
         return;
     }
-    has_probe = mu_arena_new(apply->scratch, bool, state->nodes_count);
+    is_open = mu_arena_new(apply->scratch, bool, state->nodes_count);
     for (uint32_t i = 0; i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
         const struct mu_state_node *node =
-            action->task == MU_TASK_MONITOR && action->op.interval_ms == 0
-                ? mu_state_find_node(state, action->node_id)
-                : NULL;
+            is_probe_or_fencing(action) ? mu_state_find_node(state, action->node_id) : NULL;
 
         if (node) {
-            has_probe[node - state->nodes] = true;
+            is_open[node - state->nodes] = true;
         }
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        state->nodes[i].remote.is_unprobed &= state->nodes[i].executor_id == 0 || has_probe[i];
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (node->remote.is_unprobed && node->executor_id != 0 && !is_open[i] &&
+            mu_safety_is_probed(state, node)) {
+            node->remote.is_unprobed = false;
+        }
     }
     guests_settle(apply);
 }

@@ -198,6 +198,18 @@ may_host(const struct mu_config *config, uint32_t primitive, const struct mu_sta
            (bundle != MU_CONFIG_NONE || resource->guest_node == MU_CONFIG_NONE);
 }
 
+/* What shares a group with the container of a guest runs on its host, never inside. */
+static bool
+is_beside_container(const struct mu_config *config, uint32_t primitive,
+                    const struct mu_config_node *guest)
+{
+    uint32_t group = config->resources[primitive].parent;
+
+    return guest->container != MU_CONFIG_NONE && group != MU_CONFIG_NONE &&
+           config->resources[group].kind == MU_RESOURCE_GROUP &&
+           config->resources[guest->container].parent == group;
+}
+
 bool
 mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config,
                     uint32_t primitive, const struct mu_state_node *node)
@@ -226,6 +238,7 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
         value = mu_config_lookup(&entry->attributes, "resource-discovery-enabled", &input, NULL);
     }
     return entry && entry->connection != MU_CONFIG_NONE &&
+           !is_beside_container(config, primitive, entry) &&
            (config->resources[primitive].is_implied ||
             mu_config_bundle_of(config, primitive) == MU_CONFIG_NONE) &&
            (!value || mu_text_parse_bool(value, &is_enabled) < 0 || is_enabled);
@@ -857,6 +870,12 @@ unseen_find(const struct mu_state *state, const struct mu_state_node *node)
         }
     }
     return NULL;
+}
+
+bool
+mu_safety_is_probed(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return !unseen_find(state, node);
 }
 
 static bool

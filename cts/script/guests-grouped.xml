@@ -1,0 +1,27 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="option" name="stonith-enabled" value="true"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <primitive id="fence" class="stonith" type="fence_sim">
+      <instance_attributes id="fence-params">
+        <nvpair id="fence-hosts" name="pcmk_host_list" value="n1 n2 n3 r1"/>
+      </instance_attributes>
+    </primitive>
+    <group id="g">
+      <primitive id="vm1" class="ocf" provider="sim" type="Work">
+        <meta_attributes id="vm1-meta">
+          <nvpair id="vm1-remote-node" name="remote-node" value="guest1"/>
+        </meta_attributes>
+      </primitive>
+      <primitive id="s0" class="ocf" provider="sim" type="Work">
+      </primitive>
+    </group>
+  </resources>
+  <constraints>
+    <rsc_location id="g-n2" rsc="g" node="n2" score="100"/>
+  </constraints>
+</configuration>
