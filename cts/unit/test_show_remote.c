@@ -50,9 +50,9 @@ record(const char *node, const char *resource, const char *op_name, int32_t rc)
         .op = {.resource = resource, .name = op_name},
         .slot = MU_SLOT_LAST,
         .agent_class = one->agent_class,
-        .agent = {.class_name = one->class_name,
-                  .provider = one->provider ? one->provider : "",
-                  .type = one->type}};
+        .agent = {.class_name = mu_state_text(&state, one->class_name),
+                  .provider = mu_state_text(&state, one->provider ? one->provider : ""),
+                  .type = mu_state_text(&state, one->type)}};
     struct mu_state_history *row = mu_state_put_history(&state, &key);
 
     row->rc = row->expected_rc = rc;
