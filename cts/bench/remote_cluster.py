@@ -122,8 +122,8 @@ class Cluster:
                 hosts = self.hosts(members[0])
                 return all(hosts.get(node) in members for node in self.lab.remotes)
             cause()
-            return (self.wait(are_logged, "all remote nodes connect", 0.02),
-                    self.wait(are_shown, "the status shows all remote nodes as online"))
+            logged = self.wait(are_logged, "all remote nodes connect", 0.02)
+        return logged, self.wait(are_shown, "the status shows all remote nodes as online")
 
     def daemons(self, node: str) -> list[int]:
         pattern = self.engine.daemons if node in self.lab.nodes else r"-remoted( |$)"

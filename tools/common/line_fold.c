@@ -177,7 +177,7 @@ block_fold(const char *block, unsigned depth, struct mu_text_buffer *text)
         }
         key = key_make(arena, one.data);
         group = *key ? mu_index_find(&keys, key) : MU_INDEX_NONE;
-        if (group == MU_INDEX_NONE) {
+        if (group >= groups.count) {
             group = (uint32_t)groups.count;
             *mu_vec_add(arena, &groups) = (struct group){0};
             (void)mu_index_add(&keys, key, group);

@@ -34,6 +34,20 @@ is_like(const struct mu_plan_instance *one, const struct mu_plan_instance *other
            (one->current == MU_PLAN_NONE) == (other->current == MU_PLAN_NONE);
 }
 
+/* Returns the first free instance of 'last' that is like 'one', or MU_PLAN_NONE. */
+static uint32_t
+match_take(const struct mu_plan_instance *one, const struct mu_plan *last,
+           enum likeness likeness, bool *is_taken)
+{
+    for (uint32_t i = 0; i < last->instances_count; i++) {
+        if (!is_taken[i] && is_like(one, &last->instances[i], likeness)) {
+            is_taken[i] = true;
+            return i;
+        }
+    }
+    return MU_PLAN_NONE;
+}
+
 const uint32_t *
 mu_simulate_match(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                   const struct mu_plan *first, const struct mu_plan *last)
@@ -49,11 +63,8 @@ mu_simulate_match(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     for (enum likeness likeness = LIKENESS_NODE; likeness < LIKENESS_COUNT; likeness++) {
         for (uint32_t i = 0; i < first->instances_count; i++) {
-            for (uint32_t k = 0; matches[i] == MU_PLAN_NONE && k < last->instances_count; k++) {
-                if (!is_taken[k] && is_like(&first->instances[i], &last->instances[k], likeness)) {
-                    matches[i] = k;
-                    is_taken[k] = true;
-                }
+            if (matches[i] == MU_PLAN_NONE) {
+                matches[i] = match_take(&first->instances[i], last, likeness, is_taken);
             }
         }
     }
