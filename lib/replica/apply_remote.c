@@ -509,32 +509,43 @@ is_probe_or_fencing(const struct mu_state_action *action)
            action->task == MU_TASK_FENCE_REBOOT || action->task == MU_TASK_FENCE_OFF;
 }
 
-void
-mu_apply_remote_plan(struct mu_apply *apply)
+static void
+probes_settle(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
-    bool *is_open;
+    bool *is_probed = mu_arena_new(apply->scratch, bool, state->nodes_count);
+    bool is_any = false;
 
-    if (state->remotes_count == 0) {
-        return;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        is_probed[i] = node->remote.is_unprobed && node->executor_id != 0;
     }
-    is_open = mu_arena_new(apply->scratch, bool, state->nodes_count);
     for (uint32_t i = 0; i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
         const struct mu_state_node *node =
             is_probe_or_fencing(action) ? mu_state_find_node(state, action->node_id) : NULL;
 
         if (node) {
-            is_open[node - state->nodes] = true;
+            is_probed[node - state->nodes] = false;
         }
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        struct mu_state_node *node = &state->nodes[i];
-
-        if (node->remote.is_unprobed && node->executor_id != 0 && !is_open[i] &&
-            mu_safety_is_probed(state, node)) {
-            node->remote.is_unprobed = false;
-        }
+        is_any |= is_probed[i];
     }
-    guests_settle(apply);
+    if (is_any) {
+        mu_safety_keep_probed(state, is_probed);
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        state->nodes[i].remote.is_unprobed &= !is_probed[i];
+    }
+}
+
+void
+mu_apply_remote_plan(struct mu_apply *apply)
+{
+    if (apply->state->remotes_count > 0) {
+        probes_settle(apply);
+        guests_settle(apply);
+    }
 }

@@ -872,10 +872,25 @@ unseen_find(const struct mu_state *state, const struct mu_state_node *node)
     return NULL;
 }
 
-bool
-mu_safety_is_probed(const struct mu_state *state, const struct mu_state_node *node)
+/* The constraints of each resource are read once, not once for each node. */
+void
+mu_safety_keep_probed(const struct mu_state *state, bool *is_probed)
 {
-    return !unseen_find(state, node);
+    const struct mu_config *config = state->config;
+
+    for (uint32_t i = 0; config && i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
+            resource->remote_node != MU_CONFIG_NONE ||
+            !mu_safety_is_probed_everywhere(config, i)) {
+            continue;
+        }
+        for (uint32_t k = 0; k < state->nodes_count; k++) {
+            is_probed[k] = is_probed[k] && (is_looked_for(state, &state->nodes[k], resource->id) ||
+                                            !is_probe_required(state, i, &state->nodes[k]));
+        }
+    }
 }
 
 static bool

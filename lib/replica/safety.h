@@ -30,8 +30,9 @@ enum mu_hold mu_safety_hold_given(const struct mu_state *state, const struct mu_
 /* Tells whether 'node' holds any resource, or might by an operation or a live migration. */
 bool mu_safety_holds_any(const struct mu_state *state, const struct mu_state_node *node);
 
-/* Tells whether 'node' has a record of each resource that is probed on all nodes. */
-bool mu_safety_is_probed(const struct mu_state *state, const struct mu_state_node *node);
+/* 'is_probed' has a flag for each node. Clears that of a node that has no record of a resource
+ * that is probed everywhere. */
+void mu_safety_keep_probed(const struct mu_state *state, bool *is_probed);
 
 /* Tells whether 'resource' might run on any node but 'except', which can be null. */
 bool mu_safety_may_run(const struct mu_state *state, const char *resource,
