@@ -127,6 +127,14 @@ row_write(struct mu_apply *apply, struct mu_state_history entry, enum mu_slot sl
     row->migrate_target = entry.migrate_target;
 }
 
+/* No command could end the lock of a removed resource. */
+static bool
+may_lock(const struct mu_state *state, const char *resource)
+{
+    return mu_state_level(state) < MU_FEATURE_REMOVED_LOCK ||
+           mu_state_find_primitive(state->config, resource) != MU_CONFIG_NONE;
+}
+
 /* The newest of its kind. A resource that was stopped because its node leaves waits
  * for that node, until it is anything but stopped there. */
 static void
@@ -136,7 +144,7 @@ newest_write(struct mu_apply *apply, const struct mu_pending_op *flight,
     struct mu_state *state = apply->state;
 
     row_write(apply, *entry, entry->op.interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST);
-    if (mark->is_expected && flight->lock_ms > 0) {
+    if (mark->is_expected && flight->lock_ms > 0 && may_lock(state, flight->op.resource)) {
         mu_state_put_lock(state, &(struct mu_state_lock){flight->node_id,
                                                          flight->op.resource,
                                                          flight->lock_ms});

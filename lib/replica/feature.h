@@ -60,6 +60,8 @@ enum {
     MU_FEATURE_REMOTE = 8,
     /* With two voters, a state outranks a disk only by the epochs that it has promised. */
     MU_FEATURE_PAIR_PROMISE = 8,
+    /* The stop of a removed resource does not lock it to a node that shuts down. */
+    MU_FEATURE_REMOVED_LOCK = 8,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
