@@ -644,13 +644,25 @@ is_leftover(const struct mu_state *state, const struct mu_state_node *node)
            mu_state_find_primitive(state->config, container) == MU_CONFIG_NONE;
 }
 
+/* The plan connects a guest only after it has restarted the container, and that waits for an
+ * operation in the guest, which needs the connection. */
+static bool
+is_deadlocked(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const char *container = mu_remotes_find_container(state, node);
+
+    return container && mu_state_next_pending_op(state, node, NULL) &&
+           mu_runner_may_plan(state, container, MU_TASK_STOP);
+}
+
 /* No plan starts the connection: it is removed, or ordered after something that cannot start. */
 static bool
 is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
     return state->time_ms - node->remote.failed_ms >= ABANDONED_MS &&
            node->remote.retry_ms == 0 && mu_safety_is_managed(state, node->name) &&
-           !is_leftover(state, node) && !mu_runner_may_plan(state, node->name, MU_TASK_START);
+           !is_leftover(state, node) &&
+           (!mu_runner_may_plan(state, node->name, MU_TASK_START) || is_deadlocked(state, node));
 }
 
 void
