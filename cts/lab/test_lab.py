@@ -39,6 +39,16 @@ export OCF_RESOURCE_INSTANCE=web OCF_RESKEY_configfile=/etc/nginx/lab.conf
 """
 
 
+def held_namespace(test, lab, name):
+    """The PID namespace of a node, kept open until the test ends.
+
+    The kernel gives the number of a freed namespace to the next new one, which
+    may belong to another lab on this machine."""
+    node = lab.node(name)
+    test.addCleanup(os.close, os.open(f"/proc/{node['pid']}/ns/pid", os.O_RDONLY))
+    return node["pid_namespace"]
+
+
 class OneLab(LabTest):
     """Tests that share a lab; each leaves it as it was: all in, all well."""
 
@@ -102,7 +112,7 @@ except ConnectionRefusedError:
         """A cut that leaves a process behind would prove nothing."""
         lab = self.lab
         lab.shell("node1", "setsid sleep 1000 >/dev/null 2>&1 &")
-        namespace = lab.node("node1")["pid_namespace"]
+        namespace = held_namespace(self, lab, "node1")
         lab.wait(lambda: lab.processes("node1", "^sleep 1000"),
                  "the process runs")
 
@@ -200,7 +210,7 @@ except ConnectionRefusedError:
     def test_fence_agent_reports_off_only_when_all_is_gone(self):
         """Success is the proof on which services start elsewhere."""
         lab = self.lab
-        namespace = lab.node("node2")["pid_namespace"]
+        namespace = held_namespace(self, lab, "node2")
         done = self.fence("node1", text="action=off\nport=node2\n")
         self.assertEqual((done.returncode, kernel.pids_in(namespace)),
                          (0, []))
@@ -337,10 +347,8 @@ class ManyLabs(unittest.TestCase):
             self.assertEqual(kernel.pids_in(namespace), [])
         self.assertNotIn(lab.name, kernel.read_text("/proc/mounts"))
 
-    @staticmethod
-    def namespaces(lab):
-        return [lab.node(name)["pid_namespace"]
-                for name in [*lab.nodes, "client"]]
+    def namespaces(self, lab):
+        return [held_namespace(self, lab, name) for name in [*lab.nodes, "client"]]
 
     def test_two_labs_live_side_by_side(self):
         """Same names, same addresses, nothing in common."""
