@@ -1284,8 +1284,10 @@ root_find(const struct mu_why *why, uint32_t instance, bool *is_promotion)
             break;
         }
         /* An instance that runs explains more than one that found no node. */
-        if (mu_why_bundle_find_placed(why, instance, *is_promotion) != MU_PLAN_NONE) {
-            return mu_why_bundle_find_placed(why, instance, *is_promotion);
+        const uint32_t placed = mu_why_bundle_find_placed(why, instance, *is_promotion);
+
+        if (placed != MU_PLAN_NONE) {
+            return placed;
         }
         for (uint32_t k = 0; k < why->plan->instances_count &&
                              all[part].parent != MU_PLAN_NONE &&
