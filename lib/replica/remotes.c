@@ -182,6 +182,7 @@ mu_remotes_reconnect_ms(const struct mu_state *state, const struct mu_state_node
     return interval_ms < RECONNECT_MS_MAX ? interval_ms : RECONNECT_MS_MAX;
 }
 
+/* Skips blocks with a rule: every replica must get the same value, whatever its clock shows. */
 static int64_t
 op_timeout_ms(const struct mu_config_op *op)
 {
