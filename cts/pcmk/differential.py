@@ -86,17 +86,21 @@ def sequence_play(origin: str, sequence: Sequence, oracle: Side, muster: Side) -
 
 def options_missed(name: str, generator: ModuleType) -> list[str]:
     """Options of --help-all that no call uses, in its long or its short form."""
-    used = {(call.argv[0], word.split("=")[0]) for seed in range(COVERAGE_SEQUENCES)
-            for call in sequence_make(name, generator, seed).calls for word in call.argv[1:]}
-    missed = []
+    missed = set()
     for tool in generator.TOOLS:
         texts = (subprocess.run([ORACLE / tool, option], capture_output=True, text=True, timeout=60,
                                 check=False).stdout for option in ("--help-all", "--help"))
         for short, long in re.findall(r"(?m)^ {1,3}(?:(-[^-\s]), )?(--[a-z0-9-]+)", "".join(texts)):
-            if not (long.startswith(("--help", "--version")) or {(tool, short), (tool, long)} & used
-                    or f"{tool} {long}" in generator.UNTESTED):
-                missed.append(f"{tool} {long}")
-    return sorted(set(missed))
+            if not (long.startswith(("--help", "--version")) or f"{tool} {long}" in generator.UNTESTED):
+                missed.add((tool, short, long))
+    for seed in range(COVERAGE_SEQUENCES):
+        if not missed:
+            break
+        used = {(call.argv[0], word.split("=")[0])
+                for call in sequence_make(name, generator, seed).calls for word in call.argv[1:]}
+        missed = {(tool, short, long) for tool, short, long in missed
+                  if not {(tool, short), (tool, long)} & used}
+    return sorted({f"{tool} {long}" for tool, _, long in missed})
 
 
 def sequences_draw(generators: dict[str, ModuleType], seed: int, calls: int) -> list[tuple[str, Sequence]]:
