@@ -1048,9 +1048,29 @@ device_param_ms(const struct mu_state *state, uint32_t index, const char *name,
     return ms;
 }
 
-/* What a node runs: priorities first, then how many. */
+/* Tells whether a node ran a resource when the other one was lost, at 'lost_ms'. Only one side
+ * learns how an operation ends that was under way then, so it counts as done on both; and only
+ * one side knows of later operations, so they do not count. */
+static bool
+was_running(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
+            int64_t lost_ms)
+{
+    const struct mu_state_history *row = mu_evidence_find_last(state, node->id, resource);
+    const struct mu_pending_op *pending = NULL;
+
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (pending->task != MU_TASK_MONITOR && pending->task != MU_TASK_NOTIFY &&
+            pending->released_wall_ms < lost_ms && strcmp(pending->op.resource, resource) == 0) {
+            return pending->task != MU_TASK_STOP;
+        }
+    }
+    return row && strcmp(row->op.name, "stop") != 0 && mu_evidence_hold(state, row) == MU_HOLD_YES;
+}
+
+/* What a node ran: priorities first, then how many. Connections do not count: each side records
+ * those of the other one as stopped, and takes them over without waiting for the fencing. */
 static int64_t
-node_worth(const struct mu_state *state, const struct mu_state_node *node)
+node_worth(const struct mu_state *state, const struct mu_state_node *node, int64_t lost_ms)
 {
     int64_t worth = 0;
 
@@ -1063,8 +1083,8 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node)
 
         if (state->config->resources[i].kind != MU_RESOURCE_PRIMITIVE ||
             state->config->resources[i].agent_class == MU_AGENT_FENCE ||
-            mu_safety_hold(state, node, state->config->resources[i].id) !=
-                MU_HOLD_YES) {
+            state->config->resources[i].remote_node != MU_CONFIG_NONE ||
+            !was_running(state, node, state->config->resources[i].id, lost_ms)) {
             continue;
         }
         text = mu_params_meta(&context, "priority", NULL);
@@ -1076,12 +1096,26 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node)
     return worth;
 }
 
+/* Tells whether the device that would fence 'node' first has a delay for it. */
+static bool
+is_favoured(const struct mu_state *state, const struct mu_state_node *node, struct mu_arena *arena)
+{
+    const struct mu_state_fence fence = {.target_id = node->id, .action = "off"};
+    const struct steps steps = steps_make(state, &fence, arena);
+    const struct mu_params_context device =
+        device_of(state, steps.count > 0 ? steps.items[0].device : MU_CONFIG_NONE);
+
+    return device.resource != MU_CONFIG_NONE &&
+           mu_device_delay_ms(arena, &device, "pcmk_delay_base", node->name) > 0;
+}
+
 /* Of two nodes that lost sight of each other, both have quorum, and both would
  * shoot at once. Both remember the same state, so both know which of them is
  * the favourite; the other one waits long enough to be shot first. An
- * operator's own delay takes the place of this one. */
+ * operator's own delay takes the place of this one, on both sides: they could cancel out. */
 static int64_t
-split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence)
+split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence,
+               struct mu_arena *arena)
 {
     const struct mu_state_node *target =
         mu_state_find_node(state, fence->target_id);
@@ -1094,11 +1128,11 @@ split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence)
         return 0;
     }
     self = mu_state_find_node(state, state->members[0].node_id);
-    if (!self) {
+    if (!self || is_favoured(state, self, arena)) {
         return 0;
     }
-    own = node_worth(state, self);
-    theirs = node_worth(state, target);
+    own = node_worth(state, self, target->since_ms);
+    theirs = node_worth(state, target, target->since_ms);
     if (own != theirs) {
         return own > theirs ? 0 : SPLIT_DELAY_MS;
     }
@@ -1138,7 +1172,7 @@ mu_fence_first_delay_ms(const struct mu_state *state,
         base_ms += (int64_t)(digest.low % (uint64_t)(max_ms - base_ms));
     }
     if (base_ms + fence->delay_ms == 0) {
-        return split_delay_ms(state, fence);
+        return split_delay_ms(state, fence, arena);
     }
     return base_ms + fence->delay_ms;
 }
