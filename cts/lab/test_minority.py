@@ -61,7 +61,9 @@ class ThreeNodes(Minority):
         self.assertIn("force-start", self.tool("status", node="node3").stdout)
         self.assertEqual(self.resource("web", "node3")["nodes"], [])
         self.lab.wait(lambda: "force-start" in self.tool("check", node="node3").stderr, "check")
-        self.assertNotEqual(self.tool("cluster", "force-start", node="node3").returncode, 0)
+        refused = self.tool("cluster", "force-start", node="node3")
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertRegex(refused.stderr, r"remote nodes that were added after .* change \(\d{4}-")
         self.assertRegex(self.good("cluster", "force-start", "--yes", node="node3"),
                          "powered off: node1, node2$")
         self.wait_running("node3")

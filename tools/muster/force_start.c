@@ -55,6 +55,49 @@ missing_list(struct mu_tool *tool, const json_t *status, const json_t *counts)
     return text.data;
 }
 
+static bool
+has_remote_nodes(const json_t *status)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        if (mu_status_fold_is_remote(node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The missing nodes might have added the first remote node, so this holds for every cluster.
+ * They cannot have done so before the last change that this node knows. */
+static const char *
+describe_remote_risk(struct mu_tool *tool, const json_t *cluster)
+{
+    const char *changed = mu_field_text(json_object_get(cluster, "changed"), "at");
+
+    return mu_text_make(&tool->arena,
+                        "remote nodes that were added after this node's last configuration "
+                        "change%s%s%s must be powered off too, or their resources will run twice; "
+                        "those that were removed after it will be fenced (see muster-recovery(7))",
+                        changed ? " (" : "", changed ? changed : "", changed ? ")" : "");
+}
+
+static int
+confirm(struct mu_tool *tool, const char *effect)
+{
+    if (tool->is_forced ||
+        mu_tool_ask(tool, mu_text_make(&tool->arena,
+                                       "%s. If a missing node is still running, resources "
+                                       "will run twice (split brain). Continue",
+                                       effect))) {
+        return MU_TOOL_OK;
+    }
+    return mu_tool_fail(tool, "confirmation required: %s; verify that this is safe, then use --yes",
+                        effect);
+}
+
 /* Only the daemon can report which nodes it has confirmed. */
 static int
 request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes, bool disarms)
@@ -99,6 +142,8 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     const json_t *cluster;
     const char *missing;
     const char *effect;
+    const char *risk;
+    bool has_remotes;
     bool takes_device_votes;
     bool disarms;
     int code = tool->file ? mu_tool_fail(tool, MU_MUSTER_LIVE_ONLY)
@@ -123,6 +168,8 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         json_is_false(json_object_get(json_object_get(cluster, "quorum_device"),
                                       "voting"));
     disarms = *missing && json_is_object(json_object_get(cluster, "self_fencing"));
+    has_remotes = has_remote_nodes(status);
+    risk = describe_remote_risk(tool, cluster);
     json_decref(counts);
     json_decref(status);
     if (code) {
@@ -134,24 +181,18 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         *missing ? ", and treat " : "", missing,
         *missing ? " as powered off" : "",
         disarms ? "; self-fencing is suspended until the other nodes rejoin" : "");
+    if (*missing) {
+        effect = mu_text_make(&tool->arena, "%s; %s", effect, risk);
+    }
     if (tool->is_dry_run) {
         if (!mu_tool_answer(tool, json_pack("{s:s}", "text", effect))) {
             mu_output_format("%s\n", effect);
         }
         return MU_TOOL_OK;
     }
-    if (!tool->is_forced &&
-        !mu_tool_ask(
-            tool,
-            mu_text_make(&tool->arena,
-                         "%s. If a missing node is still running, resources "
-                         "will run twice (split brain). Continue",
-                         effect))) {
-        return mu_tool_fail(
-            tool,
-            "confirmation required: %s; verify that this is safe, then use "
-            "--yes",
-            effect);
+    code = confirm(tool, effect);
+    if (!code && *missing && has_remotes) {
+        mu_tool_warn(tool, "%s", risk); /* With --yes, nobody has read the question. */
     }
-    return request_send(tool, missing, takes_device_votes, disarms);
+    return code ? code : request_send(tool, missing, takes_device_votes, disarms);
 }
