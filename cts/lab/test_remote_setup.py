@@ -76,6 +76,7 @@ class RemoteSetup(LabTest):
         self.assertEqual(self.tool("cluster", "destroy", "--yes", node="remote1").returncode, 1)
         self.asked = None
         self.good("cluster", "remove", "--move", "remote1")
+        self.assertNotIn("remote1", self.lab.nodes_told("node1"))
         self.wait_gone("remote1")
         self.lab.wait(lambda: not self.lab.files("remote1", KEY), "the key is deleted")
         self.assertFalse(self.lab.files("remote1", "/var/lib/muster/remote-cluster"))

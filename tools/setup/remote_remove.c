@@ -15,7 +15,7 @@
 #include "tools/setup/remote_entry.h"
 #include "tools/setup/setup.h"
 
-enum { NAMES_LENGTH_MAX = 200 };
+enum { NAMES_LENGTH_MAX = 200, UNLISTED_MS = 10000 };
 
 struct removal {
     const char *name;
@@ -87,6 +87,30 @@ mu_setup_remote_dismiss_all(struct mu_tool *tool)
     return code;
 }
 
+static bool
+is_unlisted(const json_t *status, void *context)
+{
+    const struct removal *removal = context;
+
+    return !mu_live_node(status, removal->name);
+}
+
+/* The cluster lists the node until its connection has stopped. */
+static void
+wait_unlisted(struct mu_tool *tool, struct removal *removal)
+{
+    json_t *status = NULL;
+    bool is_gone = false;
+
+    if (mu_live_wait(tool, UNLISTED_MS, is_unlisted, removal, &status, &is_gone) || !is_gone) {
+        mu_tool_warn(tool,
+                     "the status lists node \"%s\" until its connection has stopped; to see what "
+                     "that waits for, run \"muster plan\"",
+                     removal->name);
+    }
+    json_decref(status);
+}
+
 int
 mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, const char *name)
 {
@@ -119,6 +143,7 @@ mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, const char *n
     is_retired = !code && is_online && dismiss(tool, name);
     code = code ? code : mu_cib_edit_run(tool, entry_delete, &removal);
     if (!code) {
+        wait_unlisted(tool, &removal);
         mu_output_format("Node \"%s\" was removed from the cluster.\n", name);
         mu_output_line(is_retired ? "The removed node is stopping muster-remoted and deleting "
                                     "its key."

@@ -61,8 +61,9 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": it is unclean and "
                             "might still be running resources; fence it first "
-                            "with \"muster node fence\"",
-                            name);
+                            "with \"muster node fence\"; if fencing fails, power the node off "
+                            "and run \"muster node clearstate %s\"",
+                            name, name);
     }
     if (*unmanaged) {
         return mu_tool_fail(tool,
