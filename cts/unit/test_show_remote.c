@@ -9,6 +9,7 @@
 #include "alert/alert_queue.h"
 #include "base/name_ranges.h"
 #include "explain/annotate.h"
+#include "explain/why.h"
 #include "replica/feature.h"
 #include "show/notes.h"
 #include "show/show.h"
@@ -276,6 +277,117 @@ START_TEST(a_service_on_a_node_without_a_connection_is_unknown_but_no_outage)
 }
 END_TEST
 
+/* Leaves the members n1 and n2, of which n2 is unclean. */
+static void
+split(void)
+{
+    struct mu_state_node *third = node_named("n3");
+
+    (void)mu_state_forget(&state, &(struct mu_state_filter){.node_id = 2});
+    (void)mu_state_forget(&state, &(struct mu_state_filter){.node_id = 3});
+    state.nodes_count--;
+    memmove(third, third + 1, (state.nodes_count - 2) * sizeof(*third));
+    state.members_count = 1;
+    node_named("n2")->state = MU_NODE_STATE_UNCLEAN;
+    for (unsigned i = 1; i <= WORKERS; i++) {
+        node_named(worker(i))->executor_id = 1;
+        record("n1", worker(i), "start", 0);
+    }
+}
+
+static const char *
+problem_field(const struct mu_sight *sight, const char *what, const char *field)
+{
+    json_t *status = mu_show_status(sight, arena);
+    const char *text =
+        mu_field_text(mu_field_find(json_object_get(status, "problems"), "what", what), field);
+
+    text = mu_arena_strdup(arena, text ? text : "");
+    json_decref(status);
+    return text;
+}
+
+static const char *
+why_held(const struct mu_sight *sight, const char *resource)
+{
+    const struct mu_why why = {.arena = arena, .snapshot = sight->snapshot, .plan = sight->plan};
+    uint32_t i = 0;
+
+    while (strcmp(sight->plan->instances[i].id, resource) != 0) {
+        i++;
+        ck_assert_uint_lt(i, sight->plan->instances_count);
+    }
+    return mu_why_kept(&why, i);
+}
+
+START_TEST(a_lost_node_names_the_member_that_it_waits_for)
+{
+    struct mu_sight sight;
+
+    split();
+    lose(1, 1, MU_NODE_STATE_LOST_GRACE);
+    sight = look();
+    assert_has(problem_field(&sight, "w1", "next"), "waiting for the fencing of n2");
+    assert_has(why_held(&sight, "svc1"), "w1 is not connected, and recovery waits until n2 is");
+    configure("<nvpair id='o2' name='stonith-enabled' value='false'/>", "");
+    sight = look();
+    assert_has(problem_field(&sight, "w1", "next"), "until you confirm that n2 is off");
+    assert_has(problem_field(&sight, "w1", "clear"), "muster node clearstate n2");
+    node_named("n2")->state = MU_NODE_STATE_DOWN;
+    sight = look();
+    assert_has(problem_field(&sight, "w1", "next"), "fencing is disabled; unless a member");
+    ck_assert_str_eq(problem_field(&sight, "w1", "clear"), "");
+    ck_assert_str_eq(why_held(&sight, "svc1"), "w1 is not connected");
+}
+END_TEST
+
+START_TEST(the_cause_of_a_past_fencing_is_marked_as_past)
+{
+    json_t *status = status_get();
+
+    json_object_set_new(status, "fencing",
+                        json_pack("[{s:s, s:s, s:s, s:O}]", "target", "n2", "state", "done",
+                                  "cause", "it is lost", "ended", json_object_get(status, "now")));
+    assert_has(render(status, false), "(cause at that time: it is lost)");
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(a_member_that_takes_a_connection_is_running)
+{
+    struct mu_sight sight;
+
+    split();
+    record("n2", "power", "start", 0);
+    sight = look();
+    ck_assert_str_eq(problem_field(&sight, "power", "text"), "");
+    sight.takeover = (struct mu_core_takeover){
+        .remote_id = node_named("w1")->id, .view = state.view, .wall_ms = sight.wall_ms - 3000};
+    assert_has(problem_field(&sight, "n2", "text"),
+               "n2 was running 3s ago, when it took over the connection of w1; do not use");
+    assert_has(problem_field(&sight, "n2", "clear"), "power it off first");
+    state.view++;
+    assert_has(problem_field(&sight, "n2", "text"), "the node was lost");
+}
+END_TEST
+
+START_TEST(an_operation_in_flight_names_its_resource)
+{
+    const struct mu_sight sight = {.state = &state};
+    struct mu_pending_op *pending = mu_state_add_pending_op(&state, 1);
+    json_t *plan;
+
+    pending->node_id = 1;
+    pending->task = MU_TASK_START;
+    pending->op.name = "start";
+    pending->op.resource = "w1";
+    pending->instance = "";
+    plan = mu_show_plan(&sight, arena);
+    ck_assert_ptr_nonnull(mu_field_find(json_object_get(plan, "flights"), "resource", "w1"));
+    json_decref(plan);
+}
+END_TEST
+
 START_TEST(the_summary_of_self_fencing_covers_remote_nodes)
 {
     struct mu_text_buffer metrics;
@@ -475,6 +587,10 @@ main(void)
     tcase_add_test(tcase, healthy_workers_are_summarized);
     tcase_add_test(tcase, an_empty_worker_that_is_down_is_named_and_no_outage);
     tcase_add_test(tcase, a_service_on_a_node_without_a_connection_is_unknown_but_no_outage);
+    tcase_add_test(tcase, a_lost_node_names_the_member_that_it_waits_for);
+    tcase_add_test(tcase, the_cause_of_a_past_fencing_is_marked_as_past);
+    tcase_add_test(tcase, a_member_that_takes_a_connection_is_running);
+    tcase_add_test(tcase, an_operation_in_flight_names_its_resource);
     tcase_add_test(tcase, the_summary_of_self_fencing_covers_remote_nodes);
     tcase_add_test(tcase, a_guest_that_never_answers_is_a_problem);
     tcase_add_test(tcase, connections_are_summarized_before_their_nodes_are_known);

@@ -45,6 +45,7 @@ mu_api_sight_facts(struct mu_api *api)
     sight->unsupported = core ? mu_core_list_unsupported(core, &api->scratch) : NULL;
     sight->awaited = core ? mu_core_list_awaited(core, &api->scratch) : NULL;
     sight->splits = core ? mu_core_get_splits(core) : NULL;
+    sight->takeover = core ? mu_core_get_takeover(core) : (struct mu_core_takeover){0};
     sight->wall_ms = host->wall_ms(host->context);
     sight->trouble = host->trouble(host->context);
     sight->cluster_name =

@@ -281,7 +281,7 @@ remote_text(const struct mu_why *why, const struct mu_status_node *status, bool 
                    : "the node is unreachable, and is not fenced because it is not managed";
     }
     if (is_held) {
-        return "the node is unreachable, and its connection is being restored";
+        return "the node is unreachable, and the cluster is trying to connect to it";
     }
     if (node->container != MU_CONFIG_NONE) {
         return mu_text_make(why->arena, "the guest node is offline (its container is %s)",
@@ -370,6 +370,35 @@ block_text(const struct mu_why *why, uint32_t instance)
         mu_phrase_translate(why->arena, mu_names_failure(why->arena, op)));
 }
 
+/* Half of the members cannot give up a remote node, which the other half might still use. */
+static const char *
+held_text(const struct mu_why *why, uint32_t node)
+{
+    const struct mu_status *status = why->snapshot->status;
+    const char *rival = NULL;
+    int32_t lead = 0;
+
+    if (!status->nodes[node].is_remote) {
+        return mu_text_make(why->arena, "musterd on %s is temporarily unavailable",
+                            node_name(why, node));
+    }
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_status_node *one = &status->nodes[i];
+
+        if (!one->is_remote) {
+            lead += one->is_member ? 1 : -1;
+            rival = !one->is_member && one->expected == MU_EXPECTED_MEMBER ? one->name : rival;
+        }
+    }
+    if (rival && lead <= 0) {
+        return mu_text_make(why->arena,
+                            "%s is not connected, and recovery waits until %s is fenced or "
+                            "confirmed off",
+                            node_name(why, node), rival);
+    }
+    return mu_text_make(why->arena, "%s is not connected", node_name(why, node));
+}
+
 const char *
 mu_why_kept(const struct mu_why *why, uint32_t instance)
 {
@@ -393,8 +422,7 @@ mu_why_kept(const struct mu_why *why, uint32_t instance)
     }
     if (about->current != MU_PLAN_NONE &&
         why->snapshot->status->nodes[about->current].is_held) {
-        return mu_text_make(why->arena, "musterd on %s is temporarily unavailable",
-                            node_name(why, about->current));
+        return held_text(why, about->current);
     }
     return "it is unmanaged";
 }

@@ -367,6 +367,12 @@ mu_core_get_splits(const struct mu_core *core)
     return &core->membership.splits;
 }
 
+struct mu_core_takeover
+mu_core_get_takeover(const struct mu_core *core)
+{
+    return core->links.takeover;
+}
+
 const char *
 mu_core_list_unsupported(const struct mu_core *core, struct mu_arena *arena)
 {

@@ -77,6 +77,13 @@ struct mu_core_splits {
     uint32_t count;
 };
 const struct mu_core_splits *mu_core_get_splits(const struct mu_core *core);
+/* The newest connection that another node has taken from this one. */
+struct mu_core_takeover {
+    uint32_t remote_id; /* 0: there is none. */
+    uint64_t view;      /* The view in which this node has learned of it. */
+    int64_t wall_ms;
+};
+struct mu_core_takeover mu_core_get_takeover(const struct mu_core *core);
 /* The names of the nodes whose daemons are older than the oldest supported release and keep
  * this node out of the cluster, separated by commas; or null. */
 const char *mu_core_list_unsupported(const struct mu_core *core, struct mu_arena *arena);

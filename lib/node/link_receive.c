@@ -212,6 +212,7 @@ frame_dispatch(struct mu_core *core, struct mu_core_link *link, struct mu_link_f
         mu_links_wake(core, link);
         return true;
     case MU_LINK_MOVED:
+        mu_links_record_takeover(core, link);
         link->attempt_end.ms = 0;
         mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED,
                       "another cluster node has taken the connection over");

@@ -203,6 +203,13 @@ mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link_caus
 }
 
 void
+mu_links_record_takeover(struct mu_core *core, const struct mu_core_link *link)
+{
+    core->links.takeover = (struct mu_core_takeover){
+        .remote_id = link->node_id, .view = core->state.view, .wall_ms = core->wall_ms};
+}
+
+void
 mu_links_lose_silent(struct mu_core *core, struct mu_core_link *link)
 {
     if (link->is_accepted && link->phase < MU_LINK_PHASE_WELCOMED) {

@@ -95,6 +95,7 @@ struct mu_core_links {
     uint32_t opened_count;
     uint64_t seen_view;
     struct mu_instant unquorate_since; /* Or 0. */
+    struct mu_core_takeover takeover;  /* Only shown to users. */
 
     /* LINKS messages. A round lasts until one of its messages has come back. */
     MU_VEC(uint32_t) news; /* Node ids. */
@@ -129,6 +130,8 @@ void mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link
                    const char *reason);
 /* As above, because the node does not answer. */
 void mu_links_lose_silent(struct mu_core *core, struct mu_core_link *link);
+/* Records that another node has taken 'link' over; see mu_core_get_takeover(). */
+void mu_links_record_takeover(struct mu_core *core, const struct mu_core_link *link);
 /* Brings the link to a node in line with the state. */
 void mu_links_reconcile(struct mu_core *core, uint32_t node_id);
 /* Closes all without a report: the state that gave them to this member is gone. */

@@ -18,7 +18,8 @@ flights_build(const struct mu_sight *sight)
         (void)json_array_append_new(
             flights,
             json_pack("{s:s, s:s, s:s?, s:I, s:o, s:I}", "task",
-                      mu_plan_word(one->task, one->op.name), "resource", one->instance,
+                      mu_plan_word(one->task, one->op.name), "resource",
+                      one->instance && *one->instance ? one->instance : one->op.resource,
                       "node", mu_show_node(sight->state, one->node_id),
                       "interval", (json_int_t)one->op.interval_ms, "since",
                       mu_show_time(one->released_wall_ms), "timeout",

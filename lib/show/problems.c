@@ -292,19 +292,6 @@ add_cluster(struct report *report)
     }
 }
 
-/* Returns the command that confirms that a node is off, with its precondition. */
-static const char *
-confirmation_of(const struct report *report, uint32_t node_id)
-{
-    const struct mu_state *state = report->sight->state;
-
-    return mu_text_make(report->arena, "muster node clearstate %s   (%s)",
-                        mu_show_node(state, node_id),
-                        mu_state_find_member(state, node_id)
-                            ? "the node is still running: power it off first"
-                            : "only if you have verified that it is powered off");
-}
-
 static const char *
 fencing_progress(const struct report *report, const struct mu_state_node *node)
 {
@@ -321,6 +308,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
 {
     const struct mu_state *state = report->sight->state;
     const struct mu_state_fence *fence = NULL;
+    const char *takeover = mu_show_remote_describe_takeover(report->sight, node->id, report->arena);
     const char *cause;
 
     for (uint32_t i = 0; i < state->fences_count; i++) {
@@ -337,6 +325,11 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                         ? mu_text_make(report->arena,
                                        "unclean: the node is online, but must be fenced%s%s",
                                        *cause ? "; cause: " : "", cause)
+                    : takeover
+                        ? mu_text_make(report->arena,
+                                       "unclean: the cluster is split; %s; do not use clearstate "
+                                       "unless you have powered it off since",
+                                       takeover)
                         : "unclean: the node was lost, and its resources might "
                           "still be "
                           "running",
@@ -350,7 +343,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                         ? fencing_progress(report, node)
                         : "its resources are recovered when it is fenced or "
                           "confirmed off",
-            .clear = confirmation_of(report, node->id),
+            .clear = mu_show_remote_confirmation(report->sight, node->id, report->arena),
             .since_ms = node->since_ms});
 }
 
@@ -591,7 +584,8 @@ add_fencing(struct report *report)
                 /* The problem of an unclean node has this command already. */
                 .clear = is_entry || node->state == MU_NODE_STATE_UNCLEAN
                              ? NULL
-                             : confirmation_of(report, one->target_id),
+                             : mu_show_remote_confirmation(report->sight, one->target_id,
+                                                           report->arena),
                 .since_ms = one->asked_wall_ms});
     }
 }

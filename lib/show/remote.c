@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/time.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "replica/remotes.h"
@@ -170,6 +171,81 @@ is_down_on_purpose(const struct mu_sight *sight, const struct mu_state_node *nod
            (entry->container != MU_CONFIG_NONE && node->remote.attempts == 0);
 }
 
+const char *
+mu_show_remote_describe_takeover(const struct mu_sight *sight, uint32_t node_id,
+                                 struct mu_arena *arena)
+{
+    const struct mu_state *state = sight->state;
+    const struct mu_core_takeover *takeover = &sight->takeover;
+    const struct mu_state_node *remote = mu_state_find_node(state, takeover->remote_id);
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+    char span[MU_TIME_SIZE];
+
+    /* A remote node does not say who has taken over, so only one node must be left to suspect. */
+    if (!remote || !node || !mu_state_is_voter(node) || takeover->view != state->view ||
+        mu_state_count_voters(state) != 2 || mu_state_find_member(state, node_id)) {
+        return NULL;
+    }
+    mu_time_span(sight->wall_ms > takeover->wall_ms ? sight->wall_ms - takeover->wall_ms : 0, span);
+    return mu_text_make(arena, "%s was running %s ago, when it took over the connection of %s",
+                        node->name, span, remote->name);
+}
+
+const char *
+mu_show_remote_confirmation(const struct mu_sight *sight, uint32_t node_id, struct mu_arena *arena)
+{
+    bool is_running = mu_state_find_member(sight->state, node_id) ||
+                      mu_show_remote_describe_takeover(sight, node_id, arena);
+
+    return mu_text_make(arena, "muster node clearstate %s   (%s)",
+                        mu_show_node(sight->state, node_id),
+                        is_running ? "the node is still running: power it off first"
+                                   : "only if you have verified that it is powered off");
+}
+
+/* Returns a missing member that keeps this partition from giving up remote nodes, or null. */
+static const struct mu_state_node *
+find_rival(const struct mu_state *state)
+{
+    const struct mu_state_node *voter = NULL;
+
+    while ((voter = mu_remotes_next_voter(state, voter))) {
+        if (!mu_state_find_member(state, voter->id) && voter->state != MU_NODE_STATE_DOWN &&
+            !mu_state_is_left_alone(voter)) {
+            return mu_remotes_is_decisive(state) ? NULL : voter;
+        }
+    }
+    return NULL;
+}
+
+/* Says what becomes of a node that the cluster is trying to connect and has not given up. */
+static void
+add_outlook(const struct mu_sight *sight, const struct mu_state_node *node,
+            struct mu_problem *problem, struct mu_arena *arena)
+{
+    const struct mu_state *state = sight->state;
+    const struct mu_state_node *rival = find_rival(state);
+    bool is_fenced = !state->config || state->config->options.fencing_enabled;
+
+    if (!state->is_quorate) {
+        problem->next = "waiting for quorum; until then, its resources are not recovered";
+    } else if (rival) {
+        problem->next = mu_text_make(
+            arena,
+            is_fenced ? "waiting for the fencing of %s, which might still be connected to it; "
+                        "until then, the node is not fenced and its resources are not recovered"
+                      : "its resources are not recovered until you confirm that %s is off, or "
+                        "that member rejoins, because it might still be connected to the node",
+            rival->name);
+        problem->clear = mu_show_remote_confirmation(sight, rival->id, arena);
+        /* After one failed attempt, the daemon might only be restarting. */
+        problem->severity = node->remote.attempts > 1 ? MU_PROBLEM_ERROR : MU_PROBLEM_WARNING;
+    } else if (!is_fenced) {
+        problem->next = "fencing is disabled; unless a member can connect to the node, its "
+                        "resources are recovered and might run on two nodes";
+    }
+}
+
 struct mu_problem
 mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *node, bool is_paused,
                      const char *fencing, struct mu_arena *arena)
@@ -188,21 +264,22 @@ mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *n
                            : "unclean: the node is unreachable, and its resources might still be "
                              "running";
         problem.next = describe_unclean_next(sight, node, is_paused, fencing, arena);
-        problem.clear = mu_text_make(arena,
-                                     "muster node clearstate %s   (only if you have verified that "
-                                     "it is powered off)",
-                                     node->name);
+        problem.clear = mu_show_remote_confirmation(sight, node->id, arena);
         break;
     case MU_NODE_STATE_LOST_GRACE:
         problem.text = "the connection was lost, and the node's resources are left in place";
         problem.next = is_paused ? "the cluster keeps trying to connect"
                                  : "the node will be fenced unless a member can connect to it";
+        if (!is_paused && !mu_state_is_left_alone(node)) {
+            add_outlook(sight, node, &problem, arena);
+        }
         break;
     case MU_NODE_STATE_UNKNOWN:
     case MU_NODE_STATE_PENDING:
         problem.text = "has not been connected since the cluster started";
         problem.next = "the node might be running resources, so it will be fenced unless a member "
                        "can connect to it";
+        add_outlook(sight, node, &problem, arena);
         break;
     case MU_NODE_STATE_DOWN:
         if (is_down_on_purpose(sight, node)) {

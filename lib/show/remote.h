@@ -30,6 +30,15 @@ struct mu_problem mu_show_remote_check(const struct mu_sight *sight,
                                        const struct mu_state_node *node, bool is_paused,
                                        const char *fencing, struct mu_arena *arena);
 
+/* If the lost member 'node_id' has shown that it is running by taking a connection from this node,
+ * returns when and which; else null. */
+const char *mu_show_remote_describe_takeover(const struct mu_sight *sight, uint32_t node_id,
+                                             struct mu_arena *arena);
+
+/* Returns the command that confirms that a node is off, with its precondition. */
+const char *mu_show_remote_confirmation(const struct mu_sight *sight, uint32_t node_id,
+                                        struct mu_arena *arena);
+
 /* Returns the problem of the fencing pause; 'text' is null if there is none. */
 struct mu_problem mu_show_remote_check_pause(const struct mu_state *state, struct mu_arena *arena);
 

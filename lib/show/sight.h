@@ -55,6 +55,7 @@ struct mu_sight {
     const char *unsupported;  /* As mu_core_list_unsupported() returns it. */
     const char *awaited;      /* As mu_core_list_awaited() returns it. */
     const struct mu_core_splits *splits; /* Or null. */
+    struct mu_core_takeover takeover;
     const char *cluster_name; /* Corosync's, or null. */
     const struct mu_resilience_answer *outlook; /* Or null. */
     struct mu_readings readings;

@@ -86,6 +86,20 @@ next_task(const struct build *build, const struct steps *steps,
     return i == MU_PLAN_NONE ? NULL : actions[i].op.name;
 }
 
+/* A fence device starts elsewhere without waiting for the fencing of its node, by design. */
+static bool
+is_active_twice(const struct build *build, const struct mu_tree_item *item)
+{
+    bool is_device = item->index != MU_CONFIG_NONE &&
+                     build->snapshot->config->resources[item->index].agent_class == MU_AGENT_FENCE;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < item->nodes_count; i++) {
+        count += !is_device || !build->plan->nodes_before[item->nodes[i]].is_unclean;
+    }
+    return count > 1;
+}
+
 /* Why an instance is not as the plan leaves it, or null. */
 static const char *
 reason_of(const struct build *build, const struct mu_tree_item *item)
@@ -99,7 +113,7 @@ reason_of(const struct build *build, const struct mu_tree_item *item)
     if (after->reason) {
         return after->reason;
     }
-    if (item->nodes_count > 1 && !item->pending) {
+    if (is_active_twice(build, item) && !item->pending) {
         return mu_text_make(build->arena, "active on %u nodes",
                             item->nodes_count);
     }

@@ -438,7 +438,8 @@ node_note(const struct page *page, const json_t *node)
         mu_text_buffer_add(&note, "%s%s", when && !page->view->is_utc ? " ago" : "",
                            mu_self_fencing_text_means(one, note.arena));
         if (mu_field_text(one, "cause")) {
-            mu_text_buffer_add(&note, " (%s)", mu_field_text(one, "cause"));
+            mu_text_buffer_add(&note, " (%s%s)", is_back ? "cause at that time: " : "",
+                               mu_field_text(one, "cause"));
         }
         break;
     }
