@@ -67,7 +67,7 @@ class Cluster(Lab):
         device = [f"--quorum-device={quorum_device}"] if quorum_device else []
         if has_watchdog:
             device += ["--witness" if self.has_witness else "--watchdog", "--no-arm"]
-        super().__init__(count, "--share", self.folder, *device, trace=False)
+        super().__init__(count, "--share", self.folder, *device)
 
     def __enter__(self) -> "Cluster":
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "chaos", self.folder],

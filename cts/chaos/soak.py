@@ -78,7 +78,7 @@ def main() -> int:
     parser.add_argument("--token", type=int, default=1200, metavar="MS",
                         help="Corosync's token timeout (default: 1200, the normal preset)")
     options = parser.parse_args()
-    with Lab(3, "--watchdog", trace=False, token_ms=options.token) as lab:
+    with Lab(3, "--watchdog", token_ms=options.token) as lab:
         lab.muster("node1", "configure", "load", "update", "-", text="".join(
             f"primitive {node}-{number} {DUMMY} op monitor interval=5s timeout=120s\n"
             f"location {node}-{number}-home {node}-{number} 100: {node}\n"

@@ -80,12 +80,15 @@ from muster_lab.place import LabError  # noqa: E402
 
 
 class Lab:
-    """One lab with a name of its own."""
+    """One lab with a name of its own.
+
+    With 'trace', events() also has the "exec" and "exit" of each agent. For that the
+    lab looks at every process that starts on this machine, so it is off by default."""
 
     count_made = 0
 
     def __init__(self, count, *arguments, daemon=True, build=None, tree=None,
-                 trace=True, token_ms=1000, remote=None):
+                 trace=False, token_ms=1000, remote=None):
         Lab.count_made += 1
         self.name = f"t{os.getpid()}-{Lab.count_made}"
         self.count = count
@@ -207,6 +210,8 @@ class Lab:
 
     def events(self, what=None, since=0.0):
         """What the lab did and saw; 'since' is a monotonic time."""
+        if what in ("exec", "exit") and "--trace" not in self.command:
+            raise LabError(f'no "{what}" events are recorded; use Lab(..., trace=True)')
         lines = kernel.read_text(self.places.events).splitlines()
         events = [json.loads(line) for line in lines if line.endswith("}")]
         return [event for event in events

@@ -31,7 +31,7 @@ class Recipe(guide.Runner):
     lab = None
 
     def run(self, result=None):
-        with Lab(3, "--containers", "podman", "--network", "192.0.2", trace=False) as self.lab:
+        with Lab(3, "--containers", "podman", "--network", "192.0.2") as self.lab:
             failed = len(result.failures) + len(result.errors)
             super().run(result)
             if len(result.failures) + len(result.errors) > failed:
@@ -65,7 +65,7 @@ class Recipe(guide.Runner):
 class Docker(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(1, "--containers", "docker", remote=1, trace=False)
+        return Lab(1, "--containers", "docker", remote=1)
 
     @classmethod
     def prepare_lab(cls):

@@ -75,7 +75,7 @@ class HostileClients(LabTest):
 
     @classmethod
     def make_lab(cls):
-        return Lab(1, trace=False)
+        return Lab(1)
 
     def setUp(self):
         super().setUp()

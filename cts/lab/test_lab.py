@@ -54,7 +54,7 @@ class OneLab(LabTest):
 
     @classmethod
     def make_lab(cls):
-        return Lab(3, "--boot-delay", "300", daemon=False)
+        return Lab(3, "--boot-delay", "300", daemon=False, trace=True)
 
     def setUp(self):
         super().setUp()

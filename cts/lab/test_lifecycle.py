@@ -22,7 +22,7 @@ mv {CONF} /etc/corosync/real.conf && ln -s real.conf {CONF}"""
 class Lifecycle(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(3, "--quorum-device", token_ms=3000)
+        return Lab(3, "--quorum-device", token_ms=3000, trace=True)
 
     def refused(self, reason, *words, **options):
         done = self.tool(*words, **options)

@@ -39,7 +39,7 @@ RULE = "location roomy idle rule 100: #load-memory lt 20\n"
 class Load(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(2, "--cpus", "0.5,max", "--memory", "400,4000", trace=False)
+        return Lab(2, "--cpus", "0.5,max", "--memory", "400,4000")
 
     @classmethod
     def setUpClass(cls):

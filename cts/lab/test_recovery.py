@@ -50,7 +50,7 @@ class Page(unittest.TestCase):
 class TwoNodes(test_database.DatabaseTest):
     @classmethod
     def make_lab(cls):
-        return Lab(2, "--boot-delay", "500", trace=False)
+        return Lab(2, "--boot-delay", "500")
 
     def example(self, name, statuses=(0,)):
         """Run an example; what it prints."""

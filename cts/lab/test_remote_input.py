@@ -103,7 +103,7 @@ class RemoteInput(LabTest):
 
     @classmethod
     def make_lab(cls):
-        return Lab(1, "--spare", "1", "--share", os.path.dirname(MOCK), remote=1, trace=False)
+        return Lab(1, "--spare", "1", "--share", os.path.dirname(MOCK), remote=1)
 
     @classmethod
     def peers_start(cls):

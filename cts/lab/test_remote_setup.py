@@ -24,7 +24,7 @@ class RemoteSetup(LabTest):
 
     @classmethod
     def make_lab(cls):
-        return Lab(1, "--spare", "7", trace=False)
+        return Lab(1, "--spare", "7")
 
     @classmethod
     def prepare_lab(cls):
@@ -135,7 +135,7 @@ class RemoteSetup(LabTest):
 class WholeCluster(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(1, remote=1, trace=False)
+        return Lab(1, remote=1)
 
     def lose_the_core(self):
         """The remote daemon restarts too, or it would prefer its old connection for a minute."""

@@ -21,8 +21,7 @@ class Ring(LabTest):
 
     @classmethod
     def make_lab(cls):
-        return Lab(3, "--share", os.path.dirname(WATCH), daemon=False,
-                   trace=False)
+        return Lab(3, "--share", os.path.dirname(WATCH), daemon=False)
 
     def setUp(self):
         if not os.access(WATCH, os.X_OK):

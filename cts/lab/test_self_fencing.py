@@ -36,7 +36,7 @@ class SelfFencing(LabTest):
         cls.addClassCleanup(shutil.rmtree, cls.share)
         os.mkdir(f"{cls.share}/locks")
         os.mkdir(f"{cls.share}/hang")
-        return Lab(*cls.arguments, "--share", cls.share, "--boot-delay", "200", trace=False)
+        return Lab(*cls.arguments, "--share", cls.share, "--boot-delay", "200")
 
     @classmethod
     def prepare_lab(cls):
@@ -184,7 +184,7 @@ class ThreeNodes(SelfFencing):
 class MixedLinks(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(3, "--watchdog", trace=False)
+        return Lab(3, "--watchdog")
 
     def test_guard_gets_the_ipv6_link_of_an_ipv4_cluster(self):
         lab = self.lab
@@ -206,7 +206,7 @@ class Paused(LabTest):
 
     @classmethod
     def make_lab(cls):
-        return Lab(3, "--watchdog", trace=False)
+        return Lab(3, "--watchdog")
 
     def test_paused_node_resets_when_it_resumes(self):
         lab = self.lab
@@ -270,7 +270,7 @@ class Disk(SelfFencing):
 class NoThirdVoter(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(2, "--watchdog", trace=False)
+        return Lab(2, "--watchdog")
 
     def test_nothing_is_armed_and_status_says_why(self):
         self.assertEqual(self.lab.lease_states("node1"), dict.fromkeys(self.lab.nodes, "unarmed"))
