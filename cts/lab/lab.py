@@ -33,6 +33,7 @@ TOOLS = os.path.abspath(f"{HERE}/../../tools/lab")
 PROGRAM = f"{TOOLS}/muster-lab"
 SKIPPED = 77
 DEADLINE_S = 150
+PAUSE_S, LONGEST_PAUSE_S = 0.05, 0.25
 # Longer than any command of ours waits by itself.
 COMMAND_S = 400
 DUMMY = "ocf:heartbeat:Dummy"
@@ -79,6 +80,11 @@ from muster_lab import arming, client, kernel, life, place  # noqa: E402
 from muster_lab.place import LabError  # noqa: E402
 
 
+def pause_since(begun):
+    """The pause between two commands that poll: each costs processes, in the daemons too."""
+    return min(max(PAUSE_S, (time.monotonic() - begun) / 6), LONGEST_PAUSE_S)
+
+
 class Lab:
     """One lab with a name of its own.
 
@@ -86,6 +92,7 @@ class Lab:
     lab looks at every process that starts on this machine, so it is off by default."""
 
     count_made = 0
+    commands_count = 0
 
     def __init__(self, count, *arguments, daemon=True, build=None, tree=None,
                  trace=False, token_ms=1000, remote=None):
@@ -230,6 +237,7 @@ class Lab:
 
     def run(self, name, *command, check=True, timeout_s=COMMAND_S, text=None):
         """Run a command in a node; its result, or LabError."""
+        Lab.commands_count += 1
         wrapped, environment = self.command_in(name, command)
         done = subprocess.run(
             wrapped, env=environment, capture_output=True, text=True,
@@ -388,16 +396,22 @@ class Lab:
     # -- waiting
 
     @staticmethod
-    def wait(condition, what, timeout_s=DEADLINE_S, pause_s=0.05):
-        """Poll until 'condition' gives a true value, and return it."""
-        deadline = time.monotonic() + timeout_s
+    def wait(condition, what, timeout_s=DEADLINE_S, pause_s=None):
+        """Poll until 'condition' gives a true value, and return it. Without 'pause_s',
+        a condition that runs commands is polled less often as the wait goes on."""
+        begun = time.monotonic()
+        deadline = begun + timeout_s
         while True:
+            commands_count = Lab.commands_count
             value = condition()
             if value:
                 return value
             if time.monotonic() > deadline:
                 raise LabError(f"not within {timeout_s:g} s: {what}")
-            time.sleep(pause_s)
+            if pause_s is not None:
+                time.sleep(pause_s)
+            else:
+                time.sleep(PAUSE_S if commands_count == Lab.commands_count else pause_since(begun))
 
     def wait_online(self, nodes=None, when=""):
         """Until each of the members 'nodes' (else of all) tells that just they are."""

@@ -17,7 +17,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import SKIPPED, run_tests  # noqa: E402
+from lab import SKIPPED, pause_since, run_tests  # noqa: E402
 
 BUILD = os.path.abspath(os.environ.get("MUSTER_BUILD", "."))
 TREE = os.environ.get("MUSTER_TREE")
@@ -184,12 +184,12 @@ class Machine:
         return done.stdout.strip()
 
     def wait(self, command, text, seconds=WAIT_S):
-        end = time.monotonic() + seconds
-        while time.monotonic() < end:
+        begun = time.monotonic()
+        while time.monotonic() < begun + seconds:
             try:
                 return self.run(command)
             except AssertionError:
-                time.sleep(0.05)
+                time.sleep(pause_since(begun))
         raise AssertionError(f"{text}: not within {seconds} s")
 
     def end(self):

@@ -209,7 +209,8 @@ def wait_quorate(lab, count, quorum_device):
             re.search(rf"^Nodes:\s+{count}$", done.stdout, re.M) and \
             (not quorum_device or done.stdout.count(" A,V,") == count)
     for name in node_names(count):
-        if not wait_until(lambda n=name: is_quorate(n), QUORUM_S):
+        # Each call makes Corosync set up megabytes of buffers.
+        if not wait_until(lambda n=name: is_quorate(n), QUORUM_S, pause_s=0.2):
             raise LabError(f"timed out after {QUORUM_S} s waiting for quorum"
                            f' on node "{name}"; run "muster-lab logs {name}"')
 
