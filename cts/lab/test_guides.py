@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import unittest
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -40,6 +41,32 @@ class Guides(guide.Runner):
     @classmethod
     def setUpClass(cls):
         cls.packages = test_package.packages_get(cls)
+        # Installed once: it costs a machine more than the rest of most guides.
+        cls.template = test_systemd.Machine()
+        cls.addClassCleanup(cls.template.end)
+        cls.bare_make(cls.template)
+        if not cls.template.boot():
+            raise unittest.SkipTest(cls.template.excuse())
+        cls.template.run("dpkg --force-unsafe-io --no-triggers -i"
+                         " /root/muster_*.deb /root/muster-web_*.deb")
+        os.kill(cls.template.init, signal.SIGKILL)
+        cls.template.init = None
+        cls.template.process.wait(timeout=test_systemd.WAIT_S)
+
+    @classmethod
+    def bare_make(cls, machine):
+        machine.make()
+        for package in cls.packages:
+            shutil.copy(package, machine.path("root"))
+        machine.write(test_setup.CONF[1:], test_setup.EXAMPLE)
+        machine.write("etc/hosts", "127.0.0.1 localhost\n" + "".join(
+            f"192.0.2.{number} {host}\n" for host, number in NUMBERS.items()))
+        # The machines have no mirror; they see the packages that this one has installed.
+        machine.write("etc/apt/sources.list", "")
+        shutil.rmtree(machine.path("etc/apt/sources.list.d"), ignore_errors=True)
+        machine.write("etc/apt/apt.conf.d/99test", 'APT::Get::Assume-Yes "1";\n')
+        machine.write("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")
+        os.chmod(machine.path("usr/sbin/policy-rc.d"), 0o755)
 
     def setUp(self):
         self.network = test_setup.Network()
@@ -56,27 +83,16 @@ class Guides(guide.Runner):
             return self.machines[name]
         machine = self.machines[name] = test_systemd.Machine()
         self.addCleanup(machine.end)
-        machine.make()
+        if is_installed and not name.startswith("worker"):
+            machine.make_from(self.template)
+        else:
+            self.bare_make(machine)
         subprocess.run(["mount", "--mkdir", "--bind", self.shared, machine.path("srv/images")],
                        check=True)
-        for package in self.packages:
-            shutil.copy(package, machine.path("root"))
-        machine.write(test_setup.CONF[1:], test_setup.EXAMPLE)
         machine.write("etc/hostname", f"{name}\n")
-        machine.write("etc/hosts", "127.0.0.1 localhost\n" + "".join(
-            f"192.0.2.{number} {host}\n" for host, number in NUMBERS.items()))
-        # The machines have no mirror; they see the packages that this one has installed.
-        machine.write("etc/apt/sources.list", "")
-        shutil.rmtree(machine.path("etc/apt/sources.list.d"), ignore_errors=True)
-        machine.write("etc/apt/apt.conf.d/99test", 'APT::Get::Assume-Yes "1";\n')
-        machine.write("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")
-        os.chmod(machine.path("usr/sbin/policy-rc.d"), 0o755)
         self.controllers[name] = Bmc(self.network.process.pid, f"192.0.2.{100 + NUMBERS[name]}")
         self.addCleanup(self.controllers[name].end)
         self.event_boot(name)
-        if is_installed and not name.startswith("worker"):
-            machine.run("dpkg --force-unsafe-io --no-triggers -i"
-                        " /root/muster_*.deb /root/muster-web_*.deb")
         return machine
 
     def event_setup(self, kind, count="3"):

@@ -92,13 +92,23 @@ class Machine:
     def path(self, name):
         return f"{self.root}/{name}"
 
-    def make(self):
+    def mount(self):
         for name in ("upper", "work", "root"):
-            os.mkdir(f"{self.top}/{name}")
+            os.makedirs(f"{self.top}/{name}", exist_ok=True)
         subprocess.run(
             ["mount", "-t", "overlay", "overlay", "-o",
              f"lowerdir=/,upperdir={self.top}/upper,workdir={self.top}/work",
              self.root], check=True, timeout=WAIT_S)
+
+    def make_from(self, template):
+        """With the files of a machine that is off, but not its identity or its journal."""
+        subprocess.run(["cp", "-a", f"{template.top}/upper", self.top], check=True, timeout=WAIT_S)
+        shutil.rmtree(f"{self.top}/upper/var/log/journal", ignore_errors=True)
+        self.mount()
+        self.write("etc/machine-id", "")
+
+    def make(self):
+        self.mount()
         # The services of this machine are not those of the container.
         for folder in glob.glob(self.path("etc/systemd/system/*.wants")):
             shutil.rmtree(folder)
