@@ -3,6 +3,7 @@
 """A real systemd, booted in a container over a copy of this machine: units as
 resources, and musterd as a service of its own unit file."""
 
+import contextlib
 import glob
 import json
 import os
@@ -116,6 +117,9 @@ class Machine:
                      "usr/local/lib/systemd"):
             shutil.rmtree(self.path(name), ignore_errors=True)
         self.write("etc/machine-id", "")
+        # Or each installation of a package indexes all manual pages of this machine.
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self.path("var/lib/man-db/auto-update"))
         self.write("etc/systemd/system/test.target", TARGET)
         for name, text in UNITS.items():
             self.write(f"etc/systemd/system/{name}.service", text)
