@@ -15,6 +15,8 @@ static const int64_t RETRY_MISBEHAVED_MS = 5000;
 static const int64_t ATTEMPT_MS_MAX = 8000;
 /* How long a node without a link waits for a plan that would connect it. */
 static const int64_t ABANDONED_MS = 30000;
+/* Without a route, attempts fail at once, but the other links take this long to fall silent. */
+static const int64_t CUT_OFF_MS = 3000;
 /* A longer step of cluster time means that the coordinator was held up, not the others. */
 static const int64_t STEP_MS_MAX = 2000;
 
@@ -269,6 +271,11 @@ is_hopeless(const struct mu_state *state, const struct mu_state_node *node)
         node->state == MU_NODE_STATE_LOST_GRACE) {
         return true;
     }
+    /* The fencing pause must have the time to begin. */
+    if (lost_ms < CUT_OFF_MS && !is_guest(node) && state->remotes_count > 1 &&
+        mu_remotes_may_be_cut_off(state)) {
+        return false;
+    }
     return lost_ms >= mu_remotes_timeout_ms(state, node) &&
            (remote->silences >= SILENCES_MAX ||
             (remote->attempts > 1 && lost_ms >= MU_STATE_GRACE_MS));
@@ -399,13 +406,14 @@ link_begin(struct mu_apply *apply, struct mu_state_node *node, const struct mu_b
     change_report(apply, node->id);
 }
 
-/* The network is back, and the other nodes have not been tried since. Each must fail anew
- * before it is fenced. */
-static void
-pause_end(struct mu_apply *apply)
+void
+mu_apply_link_resume(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
 
+    if (mu_remotes_count_unreachable(state).is_paused) {
+        return;
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
@@ -429,8 +437,8 @@ up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_bod
     struct mu_state *state = apply->state;
     const struct mu_pending_op *pending = mu_state_find_pending_op(state, up->link.op_id);
     bool is_new_boot = *node->boot_id && strcmp(node->boot_id, up->boot_id) != 0;
-    bool was_paused =
-        mu_remotes_is_unreachable(node) && mu_remotes_count_unreachable(state).is_paused;
+    bool was_paused = (mu_remotes_is_unreachable(node) || state->members_count == 1) &&
+                      mu_remotes_count_unreachable(state).is_paused;
     const char *why;
 
     if (!pending || pending->remote_id != node->id || pending->node_id != apply->sender_id ||
@@ -458,8 +466,8 @@ up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_bod
     if (node->state != MU_NODE_STATE_LEAVING || !mu_state_get_attribute(node, "shutdown")) {
         mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE, why);
     }
-    if (was_paused && !mu_remotes_count_unreachable(state).is_paused) {
-        pause_end(apply);
+    if (was_paused) {
+        mu_apply_link_resume(apply);
     }
     if (node->remote.is_unprobed) {
         mu_apply_touch(apply);

@@ -44,6 +44,10 @@ void mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node);
 void mu_apply_link_dismiss(struct mu_apply *apply, const struct mu_state_node *voter,
                            const struct mu_link_loss *loss);
 
+/* Fencing was paused. If that is over, the nodes that are still unreachable have not been tried
+ * since: each must fail anew before it is fenced. */
+void mu_apply_link_resume(struct mu_apply *apply);
+
 /* Cluster time has moved by 'elapsed_ms'. */
 void mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms);
 

@@ -259,6 +259,17 @@ proposal_interrupt(struct mu_state *state, const struct mu_body_view *view,
                                  level_before < MU_FEATURE_WITHDRAW);
 }
 
+static void
+view_trace(struct mu_apply *apply, const struct mu_body_view *view)
+{
+    mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
+                   "membership view %llu: %u of %u nodes, %s, epoch %llu",
+                   (unsigned long long)view->number, view->members_count,
+                   mu_state_count_voters(apply->state),
+                   view->is_quorate ? "quorate" : "no quorum",
+                   (unsigned long long)view->epoch);
+}
+
 void
 mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
 {
@@ -267,6 +278,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     uint64_t epoch_before = state->epoch;
     bool is_new_epoch = view->epoch != state->epoch;
     bool was_quorate = state->is_quorate;
+    bool was_paused = mu_remotes_count_unreachable(state).is_paused;
 
     state->position++;
     state->view = view->number;
@@ -305,6 +317,9 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     }
     members_replace(apply, view, is_new_epoch);
     mu_apply_remote_view(apply, view, epoch_before, was_quorate);
+    if (was_paused) {
+        mu_apply_link_resume(apply);
+    }
     if (view->is_cold) {
         mu_removed_expect(state);
     }
@@ -319,11 +334,6 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     mu_apply_ask_members(state, is_new_epoch);
     mu_fence_reassign(apply);
     mu_apply_completeness(apply);
-    mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
-                   "membership view %llu: %u of %u nodes, %s, epoch %llu",
-                   (unsigned long long)view->number, view->members_count,
-                   mu_state_count_voters(state),
-                   view->is_quorate ? "quorate" : "no quorum",
-                   (unsigned long long)view->epoch);
+    view_trace(apply, view);
     mu_apply_touch(apply);
 }

@@ -38,17 +38,33 @@ mu_remotes_is_unreachable(const struct mu_state_node *node)
            (node->state == MU_NODE_STATE_UNCLEAN || remote->silences + remote->attempts > 0);
 }
 
+/* Without fencing there is no race, and no machine to protect. */
+bool
+mu_remotes_may_be_cut_off(const struct mu_state *state)
+{
+    return state->members_count == 1 && mu_state_count_voters(state) == 2 && state->is_quorate &&
+           state->config && state->config->options.fencing_enabled;
+}
+
 struct mu_remotes_census
 mu_remotes_count_unreachable(const struct mu_state *state)
 {
     struct mu_remotes_census census = {0};
+    bool is_any_connected = false;
 
     for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
-        census.total += state->nodes[i].remote.kind == MU_REMOTE_KIND_REMOTE;
-        census.unreachable += mu_remotes_is_unreachable(&state->nodes[i]);
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node->remote.kind == MU_REMOTE_KIND_REMOTE) {
+            census.total++;
+            census.unreachable += mu_remotes_is_unreachable(node);
+            is_any_connected |= node->executor_id != 0;
+        }
     }
     census.is_paused = census.unreachable >= MU_REMOTES_PAUSE_COUNT_MIN &&
                        census.unreachable * PAUSE_PART > census.total;
+    census.is_paused |= census.unreachable > 0 && census.total > 1 && !is_any_connected &&
+                        mu_remotes_may_be_cut_off(state);
     return census;
 }
 

@@ -13,7 +13,8 @@ enum {
     MU_REMOTES_HANG_MS = 5000,
     /* The pause between attempts to connect, unless reconnect_interval is set. */
     MU_REMOTES_RETRY_MS = 10000,
-    /* Fencing never pauses for fewer unreachable nodes. */
+    /* Fencing never pauses for fewer unreachable nodes, unless one of two voters is alone and
+     * reaches none. */
     MU_REMOTES_PAUSE_COUNT_MIN = 5,
 };
 
@@ -35,6 +36,10 @@ const struct mu_state_node *mu_remotes_next_voter(const struct mu_state *state,
 
 /* Visits every node. */
 struct mu_remotes_census mu_remotes_count_unreachable(const struct mu_state *state);
+
+/* Tells whether one of two voters is alone: it might have won the fence race although its own
+ * network has failed. */
+bool mu_remotes_may_be_cut_off(const struct mu_state *state);
 
 /* Tells whether 'node' counts towards the fencing pause. */
 bool mu_remotes_is_unreachable(const struct mu_state_node *node);
