@@ -55,15 +55,16 @@ missing_list(struct mu_tool *tool, const json_t *status, const json_t *counts)
     return text.data;
 }
 
+/* Before the cluster has started, the status lists only their connections. */
 static bool
 has_remote_nodes(const json_t *status)
 {
-    const json_t *node;
+    const json_t *resource;
     size_t i;
 
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    json_array_foreach(json_object_get(status, "resources"), i, resource)
     {
-        if (mu_status_fold_is_remote(node)) {
+        if (mu_field_text(resource, "remote_node")) {
             return true;
         }
     }
