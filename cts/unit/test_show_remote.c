@@ -388,6 +388,40 @@ START_TEST(an_operation_in_flight_names_its_resource)
 }
 END_TEST
 
+START_TEST(a_service_is_unknown_until_the_remote_nodes_have_been_connected)
+{
+    struct mu_sight sight;
+    json_t *status;
+    const char *text;
+
+    configure("", "<primitive id='unseen' class='lsb' type='x'/>");
+    node_named("n3")->state = MU_NODE_STATE_UNKNOWN;
+    lose(WORKERS, WORKERS, MU_NODE_STATE_UNKNOWN);
+    for (int has_run = 1; has_run >= 0; has_run--) {
+        node_named(worker(WORKERS))->has_run = has_run;
+        status = status_get();
+        text = render(status, false);
+        ck_assert_str_eq(
+            mu_field_text(mu_field_find(json_object_get(status, "resources"), "id", "unseen"),
+                          "state"),
+            has_run ? "unknown" : "stopped");
+        if (has_run) {
+            assert_has(text, "unknown: it might be running on a remote node");
+            assert_has(text, "waiting for n3 to join or be fenced");
+            assert_has(text, "then the remote nodes are connected");
+        }
+        json_decref(status);
+    }
+    sight = look();
+    for (uint32_t i = 0; i < sight.snapshot->status->nodes_count; i++) {
+        if (strcmp(sight.snapshot->status->nodes[i].name, worker(WORKERS)) == 0) {
+            text = mu_why_node(&(struct mu_why){arena, sight.snapshot, sight.plan}, i);
+        }
+    }
+    ck_assert_str_eq(text, "the node has not been connected since the cluster started");
+}
+END_TEST
+
 START_TEST(the_summary_of_self_fencing_covers_remote_nodes)
 {
     struct mu_text_buffer metrics;
@@ -591,6 +625,7 @@ main(void)
     tcase_add_test(tcase, the_cause_of_a_past_fencing_is_marked_as_past);
     tcase_add_test(tcase, a_member_that_takes_a_connection_is_running);
     tcase_add_test(tcase, an_operation_in_flight_names_its_resource);
+    tcase_add_test(tcase, a_service_is_unknown_until_the_remote_nodes_have_been_connected);
     tcase_add_test(tcase, the_summary_of_self_fencing_covers_remote_nodes);
     tcase_add_test(tcase, a_guest_that_never_answers_is_a_problem);
     tcase_add_test(tcase, connections_are_summarized_before_their_nodes_are_known);

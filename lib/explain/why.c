@@ -259,6 +259,32 @@ mu_why_list(const struct mu_why *why, uint32_t instance, uint32_t node,
     }
 }
 
+static bool
+is_unseen_remote(const struct mu_status_node *node)
+{
+    return node->remote_state == MU_REMOTE_STATE_HELD && node->is_member_unknown;
+}
+
+bool
+mu_why_has_unseen_remote(const struct mu_status *status)
+{
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        if (is_unseen_remote(&status->nodes[i]) && status->nodes[i].expected != MU_EXPECTED_DOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_why_might_run_unseen(const struct mu_config *config, const struct mu_plan_placement *before)
+{
+    return before->node == MU_PLAN_NONE && before->primitive != MU_PLAN_NONE &&
+           !before->is_disabled &&
+           config->resources[before->primitive].remote_node == MU_CONFIG_NONE &&
+           config->resources[before->primitive].agent_class != MU_AGENT_FENCE;
+}
+
 /* Why nothing can be started on a remote node that is not connected. */
 static const char *
 remote_text(const struct mu_why *why, const struct mu_status_node *status, bool is_held)
@@ -279,6 +305,9 @@ remote_text(const struct mu_why *why, const struct mu_status_node *status, bool 
         return why->snapshot->status->is_remote_fencing_paused && node->container == MU_CONFIG_NONE
                    ? "the node is unreachable, and the fencing of remote nodes is paused"
                    : "the node is unreachable, and is not fenced because it is not managed";
+    }
+    if (is_held && is_unseen_remote(status)) {
+        return "the node has not been connected since the cluster started";
     }
     if (is_held) {
         return "the node is unreachable, and the cluster is trying to connect to it";

@@ -147,6 +147,14 @@ const char *mu_why_release(const struct mu_why *why, uint32_t instance);
  * node is in standby"; or null. */
 const char *mu_why_node(const struct mu_why *why, uint32_t node);
 
+/* Returns whether a remote node that might run resources has not been connected since the
+ * cluster started. */
+bool mu_why_has_unseen_remote(const struct mu_status *status);
+
+/* Returns whether 'before' is recorded nowhere, but is of a kind that such a node could run. */
+bool mu_why_might_run_unseen(const struct mu_config *config,
+                             const struct mu_plan_placement *before);
+
 /* Which actions others wait for. */
 struct mu_why_waits {
     const struct mu_why *why;

@@ -955,12 +955,10 @@ fencing_wait(const struct report *report, const struct mu_action *fencing)
     const struct mu_state_node *node = mu_state_find_node_by_name(report->sight->state, name);
 
     if (node && node->state == MU_NODE_STATE_UNKNOWN) {
-        return mu_text_make(report->arena,
-                            "waiting for %s to join or be fenced", name);
+        return mu_text_make(report->arena, "waiting for %s to join or be fenced", name);
     }
-    return mu_text_make(
-        report->arena, "waiting for the %s of %s",
-        fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
+    return mu_text_make(report->arena, "waiting for the %s of %s",
+                        fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
 }
 
 /* Finds what is the same for the remedies of all instances. */
@@ -1003,12 +1001,15 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
         return mu_text_make(report->arena, "waiting for the fencing of %s",
                             nodes[instance->nodes[0]].name);
     }
+    if (instance->is_unseen && !instance->is_blocked) {
+        return mu_text_make(report->arena, "%s%sthe remote nodes are connected and probed",
+                            report->wait ? report->wait : "", report->wait ? "; then " : "");
+    }
     if (is_placed && report->wait) {
         return report->wait;
     }
-    return mu_text_make(
-        report->arena, "no automatic recovery; for details, run: muster why %s",
-        instance->resource);
+    return mu_text_make(report->arena, "no automatic recovery; for details, run: muster why %s",
+                        instance->resource);
 }
 
 /* Instances that should be somewhere and are not going to be, and those that
@@ -1032,15 +1033,14 @@ add_unplaced(struct report *report)
                     report->arena, "%s %s",
                     one->is_unknown         ? "unknown: its node is unclean;"
                     : one->is_blocked       ? "blocked:"
+                    : one->is_unseen        ? "unknown:"
                     : one->nodes_count == 0 ? "stopped:"
                                             : "not in its target state:",
                     one->reason ? one->reason
-                                : "the cluster takes no further action on the "
-                                  "resource"),
+                                : "the cluster takes no further action on the resource"),
                 .next = remedy_of(report, one),
                 .clear = one->is_blocked
-                             ? mu_text_make(report->arena,
-                                            "muster resource cleanup %s",
+                             ? mu_text_make(report->arena, "muster resource cleanup %s",
                                             one->resource)
                              : NULL});
     }

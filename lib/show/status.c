@@ -609,7 +609,7 @@ held_mark_unknown(const struct mu_tree *tree)
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         struct mu_tree_item *one = tree->instances[i];
 
-        if (one->is_held) {
+        if (one->is_held || one->is_unseen) {
             one->is_unknown = true;
             one->reason = one->reason ? one->reason : "its node is not connected";
         }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "explain/why.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/params.h"
@@ -109,6 +110,9 @@ reason_of(const struct build *build, const struct mu_tree_item *item)
 
     for (uint32_t i = 0; i < item->nodes_count; i++) {
         is_there = is_there || item->nodes[i] == after->node;
+    }
+    if (item->is_unseen) {
+        return "it might be running on a remote node that has not been connected yet";
     }
     if (after->reason) {
         return after->reason;
@@ -244,6 +248,7 @@ instances_make(struct build *build)
     struct mu_tree_item **known =
         mu_arena_new(build->arena, struct mu_tree_item *, (size_t)end + 1);
     const struct steps steps = steps_make(build);
+    bool has_unseen = mu_why_has_unseen_remote(build->snapshot->status);
 
     tree->instances =
         mu_arena_new(build->arena, struct mu_tree_item *, (size_t)before_count + 1);
@@ -255,6 +260,8 @@ instances_make(struct build *build)
             next++;
         }
         known[places->index] = instance_make(build, places, next - i);
+        known[places->index]->is_unseen =
+            has_unseen && mu_why_might_run_unseen(build->config, places);
         tree->instances[tree->instances_count++] = known[places->index];
     }
     for (uint32_t i = 0; i < plan->after_count; i++) {

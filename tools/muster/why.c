@@ -40,6 +40,7 @@ struct answer {
     struct mu_why_waits waits;
     uint32_t node; /* Asked for, or MU_PLAN_NONE. */
     bool is_about_one;
+    bool has_unseen_remote;
     struct mu_text_buffer text;
     json_t *json;    /* Array of instances, actions or nodes. */
     json_t *status;  /* The daemon's reply to "status"; null: not read. */
@@ -125,15 +126,21 @@ write_heading(struct answer *answer, uint32_t instance, json_t *object)
     const char *node = before ? node_name(answer, before->node) : NULL;
     const char *wanted_node = after ? node_name(answer, after->node) : NULL;
     uint32_t parent = plan->instances[instance].parent;
-    const char *is;
-    const char *will_be;
+    const char *is = place_text(answer, role, node);
+    const char *will_be = place_text(answer, wanted, wanted_node);
 
-    is = place_text(answer, role, node);
-    will_be = place_text(answer, wanted, wanted_node);
-    mu_text_buffer_add(&answer->text, "%s (%s): %s%s%s\n", id,
-                       agent_text(answer, instance), is,
-                       strcmp(is, will_be) == 0 ? "" : "; will be: ",
-                       strcmp(is, will_be) == 0 ? "" : will_be);
+    if (answer->has_unseen_remote && before && mu_why_might_run_unseen(answer->config, before)) {
+        role = NULL;
+        mu_text_buffer_add(&answer->text,
+                           "%s (%s): Unknown\n"
+                           "  it might be running on a remote node that has not been connected "
+                           "yet\n  the plan below assumes that it is stopped\n",
+                           id, agent_text(answer, instance));
+    } else {
+        mu_text_buffer_add(&answer->text, "%s (%s): %s%s%s\n", id, agent_text(answer, instance), is,
+                           strcmp(is, will_be) == 0 ? "" : "; will be: ",
+                           strcmp(is, will_be) == 0 ? "" : will_be);
+    }
     (void)json_object_update_new(
         object, json_pack("{s:s, s:s?, s:s?, s:s?, s:s?, s:s?, s:s?}",
                           "instance", id, "parent",
@@ -1042,6 +1049,7 @@ mu_muster_why_run(struct mu_tool *tool, int argc, char **argv)
     answer.snapshot = snapshot;
     answer.config = snapshot->config;
     answer.why = (struct mu_why){&tool->arena, answer.snapshot, answer.plan};
+    answer.has_unseen_remote = mu_why_has_unseen_remote(snapshot->status);
     answer.waits = mu_why_waits_look(&answer.why);
     mu_text_buffer_init(&answer.text, &tool->arena);
     answer.json = json_array();
