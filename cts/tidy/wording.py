@@ -18,7 +18,8 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ("README.md", "cts/README", "cts/bench/README", "doc/**/*.md", "man/*.[1-9]",
            "lib/**/*.[ch]", "daemon/**/*.[ch]", "tools/**/*.[ch]", "agents/**/*.c", "lib/**/*.def",
            "tools/**/*.def",
-           "daemon/**/*.catalog", "daemon/**/*.in", "daemon/web/page.html", "daemon/web/*.yml",
+           "daemon/**/*.catalog", "daemon/**/*.in", "daemon/web/console/**/*.js",
+           "daemon/web/console/*.html", "daemon/web/*.yml",
            "daemon/web/*.json", "agents/*/*", "tools/lab/muster-lab", "tools/lab/*/*.py",
            "debian/control")
 PARAPHRASES = {

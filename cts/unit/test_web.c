@@ -105,7 +105,7 @@ START_TEST(preview_comes_first)
     static const char *const preview[] = {
         "--format", "json", "--dry-run", "-m", "move web to node2 (web interface)",
         "resource", "move", "web",       "node2", NULL};
-    struct mu_web_action deed;
+    static struct mu_web_action deed;
 
     ck_assert_int_eq(
         deed_read("{\"do\":\"move\",\"resource\":\"web\",\"node\":\"node2\"}", &deed), 0);
@@ -126,6 +126,11 @@ START_TEST(names_are_names)
     static const char *const bad[] = {
         "null",
         "{\"do\":\"delete\",\"resource\":\"web\"}",
+        "{\"do\":\"erase\"}",
+        "{\"do\":\"delete\",\"ids\":[]}",
+        "{\"do\":\"delete\",\"ids\":[\"web\",\"--force\"]}",
+        "{\"do\":\"stop\",\"resource\":\"web\",\"for\":\"1h\"}",
+        "{\"do\":\"apply\"}",
         "{\"do\":\"move\"}",
         "{\"do\":\"move\",\"resource\":\"--force\"}",
         "{\"do\":\"move\",\"resource\":\"web node2\"}",
@@ -133,11 +138,22 @@ START_TEST(names_are_names)
         "{\"do\":\"stop\",\"resource\":\"web\",\"node\":\"node2\"}",
         "{\"do\":\"standby\",\"node\":[\"node2\"]}",
     };
-    struct mu_web_action deed;
+    static struct mu_web_action deed;
 
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         ck_assert_msg(deed_read(bad[i], &deed) == -EINVAL, "%s", bad[i]);
     }
+}
+END_TEST
+
+START_TEST(value_is_joined_to_its_option)
+{
+    static struct mu_web_action action;
+
+    ck_assert_int_eq(
+        deed_read("{\"do\":\"standby\",\"node\":\"node2\",\"for\":\"--force\"}", &action), 0);
+    ck_assert_str_eq(action.words[action.words_count - 1], "--for=--force");
+    ck_assert_ptr_null(action.words[action.words_count]);
 }
 END_TEST
 
@@ -175,6 +191,7 @@ main(void)
     suite_add_tcase(suite, ready);
     tcase_add_test(rest, preview_comes_first);
     tcase_add_test(rest, names_are_names);
+    tcase_add_test(rest, value_is_joined_to_its_option);
     tcase_add_test(rest, rate_is_of_one_address);
     suite_add_tcase(suite, rest);
     runner = srunner_create(suite);

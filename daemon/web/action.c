@@ -2,80 +2,237 @@
 #include "daemon/web/action.h"
 
 #include <errno.h>
+#include <stdbool.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/text.h"
 
-enum need {
-    NEED_NONE,
-    NEED_OPTIONAL,
-    NEED_MUST,
+enum { FIELDS_COUNT_MAX = 20 };
+
+enum effect {
+    EFFECT_READ,
+    EFFECT_JOB,    /* Has a preview. */
+    EFFECT_CHANGE, /* Also has a message, and can depend on a revision. */
+};
+
+enum kind {
+    KIND_NAME,    /* An argument. */
+    KIND_NAMES,   /* An array of arguments. */
+    KIND_KEYWORD, /* Two arguments: the key, then a name. */
+    KIND_VALUE,   /* Any text, as the value of an option. */
+    KIND_VALUES,  /* An array of them; the option is repeated. */
+    KIND_FLAG,
+    KIND_INPUT, /* Text for standard input. */
+};
+
+struct field {
+    const char *key;
+    enum kind kind;
+    bool is_required;
+    const char *option;
 };
 
 struct row {
     const char *verb;
-    const char *words[3]; /* Come first. */
-    enum need resource;
-    enum need node;
-    bool is_change;
-    const char *stay; /* What keeps the effect until somebody ends it. */
+    enum effect effect;
+    const char *command;
+    struct field fields[FIELDS_COUNT_MAX + 1];
 };
+
+#define NO_FIELDS {0}
+#define NAME(name) {.key = (name), .kind = KIND_NAME, .is_required = true}
+#define NAMES(name) {.key = (name), .kind = KIND_NAMES, .is_required = true}
+#define OPTIONAL_NAME(name) {.key = (name), .kind = KIND_NAME}
+#define OPTIONAL_NAMES(name) {.key = (name), .kind = KIND_NAMES}
+#define KEYWORD(name) {.key = (name), .kind = KIND_KEYWORD}
+#define VALUE(name, word) {.key = (name), .kind = KIND_VALUE, .option = (word)}
+#define VALUES(name, word) {.key = (name), .kind = KIND_VALUES, .option = (word)}
+#define FLAG(name, word) {.key = (name), .kind = KIND_FLAG, .option = (word)}
+#define INPUT(name) {.key = (name), .kind = KIND_INPUT, .is_required = true}
+#define ACTION(verb, effect, command, ...) {verb, EFFECT_##effect, command, {__VA_ARGS__}},
 
 static const struct row rows[] = {
-    {"why", {"why"}, NEED_MUST, NEED_OPTIONAL, false, NULL},
-    {"audit", {"audit"}, NEED_NONE, NEED_NONE, false, NULL},
-    {"move", {"resource", "move"}, NEED_MUST, NEED_OPTIONAL, true, "--stay"},
-    {"clear", {"resource", "clear"}, NEED_MUST, NEED_NONE, true, NULL},
-    {"start", {"resource", "start"}, NEED_MUST, NEED_NONE, true, NULL},
-    {"stop", {"resource", "stop"}, NEED_MUST, NEED_NONE, true, NULL},
-    {"cleanup", {"resource", "cleanup"}, NEED_MUST, NEED_OPTIONAL, true, NULL},
-    {"standby", {"node", "standby"}, NEED_NONE, NEED_MUST, true, NULL},
-    {"online", {"node", "online"}, NEED_NONE, NEED_MUST, true, NULL},
+#include "daemon/web/action.def"
 };
 
-/* Whether 'name' can only be taken for a name. */
+static const struct field revision_field = VALUE("revision", "--if-revision");
+
+/* Appends "prefix=text", or the first 'length' bytes of 'text' if 'prefix' is null. */
+static bool
+add(struct mu_web_action *action, const char *prefix, const char *text, size_t length)
+{
+    char *word = action->text + action->text_size;
+    size_t space = sizeof(action->text) - action->text_size;
+
+    if (action->words_count == MU_WEB_RUN_WORDS_MAX || length >= space ||
+        !mu_text_format(word, space, "%s%s%.*s", prefix ? prefix : "", prefix ? "=" : "",
+                        (int)length, text)) {
+        return false;
+    }
+    action->text_size += strlen(word) + 1;
+    action->words[action->words_count++] = word;
+    return true;
+}
+
+static bool
+add_word(struct mu_web_action *action, const char *word)
+{
+    return add(action, NULL, word, strlen(word));
+}
+
+static bool
+add_words(struct mu_web_action *action, const char *words)
+{
+    while (*words) {
+        size_t length = strcspn(words, " ");
+
+        if (!add(action, NULL, words, length)) {
+            return false;
+        }
+        words += length + strspn(words + length, " ");
+    }
+    return true;
+}
+
+/* Whether 'name' can only be taken for one name. */
 static bool
 is_name(const char *name)
 {
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyz"
-                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:-";
-    size_t length = strlen(name);
-
-    return length > 0 && length < MU_NAME_SIZE_MAX && name[0] != '-' &&
-           strspn(name, letters) == length;
+    for (const char *at = name; *at; at++) {
+        if ((unsigned char)*at <= ' ') {
+            return false;
+        }
+    }
+    return name[0] && name[0] != '-' && strlen(name) < MU_NAME_SIZE_MAX;
 }
 
-static int
-take_name(const json_t *request, const char *key, enum need need,
-          const char **ret_name, struct mu_errbuf *err)
+static bool
+add_string(struct mu_web_action *action, const struct field *field, const json_t *value)
 {
-    const char *name = json_string_value(json_object_get(request, key));
+    const char *text = json_string_value(value);
 
-    *ret_name = NULL;
-    if (!name && need != NEED_MUST) {
-        return 0;
+    if (!text) {
+        return false;
     }
-    if (!name || need == NEED_NONE || !is_name(name)) {
-        mu_errbuf_set(err,
-                      "invalid request: field \"%s\" is missing, invalid "
-                      "or unexpected",
-                      key);
-        return -EINVAL;
+    if (field->option) {
+        return add(action, field->option, text, strlen(text));
     }
-    *ret_name = name;
-    return 0;
+    return is_name(text) && (field->kind != KIND_KEYWORD || add_word(action, field->key)) &&
+           add_word(action, text);
+}
+
+static bool
+add_field(struct mu_web_action *action, const struct field *field, const json_t *request)
+{
+    const json_t *value = json_object_get(request, field->key);
+
+    if (!value || json_is_null(value)) {
+        return !field->is_required;
+    }
+    switch (field->kind) {
+    case KIND_FLAG:
+        return json_is_false(value) || (json_is_true(value) && add_word(action, field->option));
+    case KIND_INPUT:
+        action->input = json_string_value(value);
+        return action->input != NULL;
+    case KIND_NAMES:
+    case KIND_VALUES:
+        for (size_t i = 0; i < json_array_size(value); i++) {
+            if (!add_string(action, field, json_array_get(value, i))) {
+                return false;
+            }
+        }
+        return json_is_array(value) && (json_array_size(value) > 0 || !field->is_required);
+    case KIND_NAME:
+    case KIND_KEYWORD:
+    case KIND_VALUE:
+        break;
+    }
+    return add_string(action, field, value);
+}
+
+static bool
+is_declared(const struct row *row, const char *key)
+{
+    for (const struct field *field = row->fields; field->key; field++) {
+        if (strcmp(field->key, key) == 0) {
+            return true;
+        }
+    }
+    return strcmp(key, "do") == 0 || strcmp(key, "preview") == 0 ||
+           (row->effect == EFFECT_CHANGE &&
+            (strcmp(key, "message") == 0 || strcmp(key, revision_field.key) == 0));
+}
+
+/* Returns a field of 'request' that would not be obeyed, or null. */
+static const char *
+find_undeclared(const struct row *row, json_t *request)
+{
+    const char *key;
+    const json_t *value;
+
+    json_object_foreach(request, key, value)
+    {
+        if (!json_is_null(value) && !json_is_false(value) && !is_declared(row, key)) {
+            return key;
+        }
+    }
+    return NULL;
+}
+
+/* Adds the reason that the revision records: the user's, or a description of the action. */
+static bool
+add_message(struct mu_web_action *action, const struct row *row, const json_t *request)
+{
+    const json_t *message = json_object_get(request, "message");
+    const char *resource = json_string_value(json_object_get(request, "resource"));
+    const char *node = json_string_value(json_object_get(request, "node"));
+    char text[MU_ERRBUF_SIZE * 2];
+
+    if (json_string_length(message) > 0) {
+        return add_word(action, "-m") && add_word(action, json_string_value(message));
+    }
+    mu_text_format(text, sizeof(text), "%s%s%s%s%s (web interface)", row->verb,
+                   resource ? " " : "", resource ? resource : "",
+                   !node ? "" : resource ? " to " : " ", node ? node : "");
+    return (!message || json_is_null(message) || json_is_string(message)) &&
+           add_word(action, "-m") && add_word(action, text);
+}
+
+/* Returns the field of 'request' that is missing or invalid, or null. */
+static const char *
+add_arguments(struct mu_web_action *action, const struct row *row, const json_t *request)
+{
+    bool is_preview = !json_is_false(json_object_get(request, "preview"));
+
+    if (!add_words(action, "--format json") ||
+        (row->effect != EFFECT_READ && !add_word(action, is_preview ? "--dry-run" : "--yes"))) {
+        return "do";
+    }
+    if (row->effect == EFFECT_CHANGE && !add_message(action, row, request)) {
+        return "message";
+    }
+    if (!add_words(action, row->command)) {
+        return "do";
+    }
+    for (const struct field *field = row->fields; field->key; field++) {
+        if (!add_field(action, field, request)) {
+            return field->key;
+        }
+    }
+    if (row->effect == EFFECT_CHANGE && !add_field(action, &revision_field, request)) {
+        return revision_field.key;
+    }
+    return NULL;
 }
 
 int
-mu_web_action_read(const json_t *request, struct mu_web_action *ret_deed,
-                   struct mu_errbuf *err)
+mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_errbuf *err)
 {
     const char *verb = json_string_value(json_object_get(request, "do"));
     const struct row *row = NULL;
-    const char *resource;
-    const char *node;
-    unsigned count = 0;
+    const char *key;
 
     for (size_t i = 0; verb && i < sizeof(rows) / sizeof(rows[0]); i++) {
         if (strcmp(rows[i].verb, verb) == 0) {
@@ -83,41 +240,21 @@ mu_web_action_read(const json_t *request, struct mu_web_action *ret_deed,
         }
     }
     if (!row) {
-        mu_errbuf_set(err, "this action is not supported in the web interface; "
+        mu_errbuf_set(err, "this action is not supported in the web console; "
                            "use the muster command on a node");
         return -EINVAL;
     }
-    if (take_name(request, "resource", row->resource, &resource, err) ||
-        take_name(request, "node", row->node, &node, err)) {
+    key = find_undeclared(row, request);
+    if (key) {
+        mu_errbuf_set(err, "invalid request: action \"%s\" has no field \"%s\"; see "
+                           "muster-web-api(7)", verb, is_name(key) ? key : "?");
         return -EINVAL;
     }
-    *ret_deed = (struct mu_web_action){.is_change = row->is_change};
-    ret_deed->words[count++] = "--format";
-    ret_deed->words[count++] = "json";
-    if (row->is_change) {
-        bool is_preview = !json_is_false(json_object_get(request, "preview"));
-
-        mu_text_format(ret_deed->message, sizeof(ret_deed->message),
-                       "%s %s%s%s (web interface)", verb,
-                       resource ? resource : "", resource && node ? " to " : "",
-                       node ? node : "");
-        ret_deed->words[count++] = is_preview ? "--dry-run" : "--yes";
-        ret_deed->words[count++] = "-m";
-        ret_deed->words[count++] = ret_deed->message;
-    }
-    for (size_t i = 0; i < sizeof(row->words) / sizeof(row->words[0]); i++) {
-        if (row->words[i]) {
-            ret_deed->words[count++] = row->words[i];
-        }
-    }
-    if (resource) {
-        ret_deed->words[count++] = resource;
-    }
-    if (node) {
-        ret_deed->words[count++] = node;
-    }
-    if (row->stay && json_is_true(json_object_get(request, "stay"))) {
-        ret_deed->words[count++] = row->stay;
+    memset(ret_action, 0, sizeof(*ret_action));
+    key = add_arguments(ret_action, row, request);
+    if (key) {
+        mu_errbuf_set(err, "invalid request: field \"%s\" is missing, invalid or too long", key);
+        return -EINVAL;
     }
     return 0;
 }

@@ -33,7 +33,8 @@
 enum {
     LOGIN_S = 60,      /* For the name, the password and PAM. */
     REQUEST_S = 700,   /* For one request, a move of ten minutes among them. */
-    REQUEST_SIZE_MAX = 8192,
+    LOGIN_SIZE_MAX = 8192,
+    REQUEST_SIZE_MAX = MU_WEB_ACTION_REQUEST_SIZE_MAX,
     IDLE_CHECK_MS = 15 * 1000,
     ASK_MS = 10 * 1000,
     RUN_MS = (REQUEST_S - 20) * 1000,
@@ -51,13 +52,13 @@ static char request_text[REQUEST_SIZE_MAX + 1];
 
 /* Reads a frame into 'request_text'. */
 static int
-frame_read(int fd)
+frame_read(int fd, uint32_t size_max)
 {
     unsigned char header[MU_FRAME_HEADER_SIZE];
     struct mu_frame frame;
 
     if (recv(fd, header, sizeof(header), MSG_WAITALL) != (ssize_t)sizeof(header) ||
-        mu_frame_decode_header(header, REQUEST_SIZE_MAX, &frame) < 0 ||
+        mu_frame_decode_header(header, size_max, &frame) < 0 ||
         recv(fd, request_text, frame.size, MSG_WAITALL) != (ssize_t)frame.size) {
         return -EBADMSG;
     }
@@ -111,7 +112,10 @@ refuse(int fd, int code, const char *text)
 static int
 ask(int fd, const json_t *question)
 {
-    static const char *const allowed[] = {"hello", "nodes", "status", "history", "timeline"};
+    static const char *const allowed[] = {
+        "cib",  "counts", "hello", "history",   "job-output", "jobs",
+        "load", "nodes",  "plan",  "revisions", "status",     "timeline",
+    };
     const char *name = json_string_value(json_object_get(question, "request"));
     struct mu_connection *daemon = NULL;
     struct mu_errbuf err = {0};
@@ -143,18 +147,18 @@ ask(int fd, const json_t *question)
 }
 
 static int
-act(int fd, const json_t *request)
+act(int fd, json_t *request)
 {
+    static struct mu_web_action action;
     struct mu_web_run_answer answer = {0};
     struct mu_errbuf err = {0};
-    struct mu_web_action deed;
     json_t *said;
-    int error = mu_web_action_read(request, &deed, &err);
+    int error = mu_web_action_read(request, &action, &err);
 
     if (error) {
         return refuse(fd, error, err.text);
     }
-    error = mu_web_run(deed.words, RUN_MS, &answer);
+    error = mu_web_run(action.words, action.input, RUN_MS, &answer);
     if (error) {
         return refuse(fd, error,
                       "the command timed out or could not be run; "
@@ -178,7 +182,7 @@ serve(int fd)
     int error;
 
     (void)alarm(REQUEST_S);
-    if (frame_read(fd) < 0) {
+    if (frame_read(fd, REQUEST_SIZE_MAX) < 0) {
         return 1;
     }
     request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
@@ -231,10 +235,10 @@ log_in(struct mu_web_account *account)
     bool is_admitted;
     json_t *request = NULL;
 
-    if (frame_read(STDIN_FILENO) == 0) {
+    if (frame_read(STDIN_FILENO, LOGIN_SIZE_MAX) == 0) {
         request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
     }
-    explicit_bzero(request_text, sizeof(request_text));
+    explicit_bzero(request_text, LOGIN_SIZE_MAX);
     is_admitted = json_unpack(request, "{s:s, s:s, s:s}", "user", &user, "password",
                               &password, "from", &from) == 0 &&
                   mu_web_account_log_in(user, password, from, account);

@@ -140,6 +140,7 @@ serve(const struct options *options, struct mu_errbuf *err)
         .certificate = options->certificate ? pem_read(options->certificate) : NULL,
         .key = options->key ? pem_read(options->key) : NULL,
         .connections_count_max = PAGE_CONNECTIONS,
+        .body_size_max = mu_web_site_body_size_max,
         .handle = mu_web_site_handle,
     };
     struct mu_web_watch *watch = mu_web_watch_new();

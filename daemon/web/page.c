@@ -3,84 +3,119 @@
 
 #include "daemon/web/page.h"
 
-#include <errno.h>
-#include <gnutls/crypto.h>
-#include <gnutls/gnutls.h>
+#include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#include "base/text.h"
+#include "daemon/web/console_files.h"
 
-/* The page itself. */
-__asm__(".pushsection .rodata\n"
-        "mu_web_page: .incbin \"" WEB_PAGE "\"\n"
-        ".byte 0\n"
-        ".popsection\n");
-extern const char mu_web_page[];
+struct library {
+    const char *path;
+    const char *files[2]; /* A copy in Muster's directory, then the distribution's file. */
+};
 
-enum { HASH_SIZE = 64 };
+#define LIBRARY(name, file) {"/library/" name, {LIBRARY_DIRECTORY "/" name, file}}
+
+static const struct library libraries[] = {
+    LIBRARY("chart.min.js", "/usr/share/javascript/chart.js/chart.min.js"),
+    LIBRARY("codemirror.css", "/usr/share/javascript/codemirror/lib/codemirror.css"),
+    LIBRARY("codemirror.js", "/usr/share/javascript/codemirror/lib/codemirror.js"),
+    LIBRARY("dagre.min.js", "/usr/share/nodejs/dagre/dist/dagre.min.js"),
+};
+
+/* With trusted types, the browser refuses to parse a string as markup. */
+static const char *const headers[] = {
+    "Content-Security-Policy",
+    ("default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
+     "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+     "require-trusted-types-for 'script'; trusted-types muster"),
+    "Referrer-Policy",
+    "no-referrer",
+    "Cross-Origin-Opener-Policy",
+    "same-origin",
+    NULL,
+};
+
+static const char *
+text_find(const char *path)
+{
+    for (const struct mu_web_console_file *file = mu_web_console_files; file->path; file++) {
+        if (strcmp(file->path, path) == 0) {
+            return file->text;
+        }
+    }
+    return NULL;
+}
+
+/* Returns the name of the installed file of a library, or null. */
+static const char *
+library_find(const char *path)
+{
+    for (size_t i = 0; i < sizeof(libraries) / sizeof(libraries[0]); i++) {
+        for (size_t k = 0; k < 2 && strcmp(libraries[i].path, path) == 0; k++) {
+            if (access(libraries[i].files[k], R_OK) == 0) {
+                return libraries[i].files[k];
+            }
+        }
+    }
+    return NULL;
+}
+
+bool
+mu_web_page_has(const char *path)
+{
+    return text_find(path) || library_find(path);
+}
+
+static const char *
+type_of(const char *path)
+{
+    const char *extension = strrchr(path, '.');
+
+    if (!extension) {
+        return "text/html; charset=utf-8";
+    }
+    return strcmp(extension, ".css") == 0 ? "text/css; charset=utf-8"
+                                          : "text/javascript; charset=utf-8";
+}
+
+static struct MHD_Response *
+library_open(const char *path)
+{
+    const char *name = library_find(path);
+    int fd = name ? open(name, O_RDONLY | O_CLOEXEC) : -1;
+    struct MHD_Response *response = NULL;
+    struct stat status;
+
+    if (fd >= 0 && fstat(fd, &status) == 0) {
+        response = MHD_create_response_from_fd((size_t)status.st_size, fd);
+    }
+    if (fd >= 0 && !response) {
+        (void)close(fd);
+    }
+    return response;
+}
 
 enum MHD_Result
-mu_web_page_answer(const struct mu_web_page *page, const struct mu_web_request *request)
+mu_web_page_answer(const struct mu_web_request *request)
 {
-    const char *const headers[] = {"Content-Security-Policy",
-                                   page->policy,
-                                   "Referrer-Policy",
-                                   "no-referrer",
-                                   "Cross-Origin-Opener-Policy",
-                                   "same-origin",
-                                   NULL};
+    const union {
+        const char *text;
+        void *buffer; /* The library only reads it. */
+    } file = {.text = text_find(request->path)};
+    struct MHD_Response *response =
+        file.text ? MHD_create_response_from_buffer(strlen(file.text), file.buffer,
+                                                    MHD_RESPMEM_PERSISTENT)
+                  : library_open(request->path);
 
-    return mu_web_server_answer(request,
-                                &(struct mu_web_answer){.status = MHD_HTTP_OK,
-                                                        .type = "text/html; charset=utf-8",
-                                                        .text = strdup(mu_web_page),
-                                                        .size = strlen(mu_web_page),
-                                                        .headers = headers});
-}
-
-/* ---- What it may do ---------------------------------------------------------------- */
-
-/* The digest by which a browser knows what stands in the page's element 'name'. */
-static bool
-hash_of(const char *name, char text[HASH_SIZE])
-{
-    unsigned char digest[32];
-    char begin[16];
-    char end[16];
-    const char *from;
-    const char *to;
-    gnutls_datum_t base64 = {0};
-
-    mu_text_format(begin, sizeof(begin), "<%s>", name);
-    mu_text_format(end, sizeof(end), "</%s>", name);
-    from = strstr(mu_web_page, begin);
-    to = from ? strstr(from, end) : NULL;
-    if (!to) {
-        return false;
+    if (!response) {
+        return MHD_NO;
     }
-    from += strlen(begin);
-    if (gnutls_hash_fast(GNUTLS_DIG_SHA256, from, (size_t)(to - from), digest) < 0 ||
-        gnutls_base64_encode2(&(gnutls_datum_t){digest, sizeof(digest)}, &base64) < 0) {
-        return false;
-    }
-    mu_text_format(text, HASH_SIZE, "%.*s", (int)base64.size, (char *)base64.data);
-    gnutls_free(base64.data);
-    return true;
-}
-
-int
-mu_web_page_init(struct mu_web_page *page)
-{
-    char script[HASH_SIZE];
-    char style[HASH_SIZE];
-
-    if (!hash_of("script", script) || !hash_of("style", style)) {
-        return -EINVAL;
-    }
-    mu_text_format(page->policy, sizeof(page->policy),
-                   "default-src 'none'; script-src 'sha256-%s'; style-src 'sha256-%s'; "
-                   "connect-src 'self'; img-src data:; base-uri 'none'; form-action "
-                   "'none'; frame-ancestors 'none'",
-                   script, style);
-    return 0;
+    return mu_web_server_send(
+        request, response,
+        &(struct mu_web_answer){.status = MHD_HTTP_OK,
+                                .type = type_of(request->path),
+                                .headers = headers,
+                                .is_immutable = file.text && strcmp(request->path, "/") != 0});
 }

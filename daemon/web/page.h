@@ -2,21 +2,19 @@
 #ifndef MU_DAEMON_WEB_PAGE_H
 #define MU_DAEMON_WEB_PAGE_H
 
-/* Page: serves the compiled-in page, which holds no data, with its security policy. */
+/* Page: serves the files of the console, and the JavaScript libraries that it uses.
+ *
+ * These files hold no cluster data and need no login. Invariant: a request selects a file
+ * from a table; its path never becomes part of a file name. */
+
+#include <stdbool.h>
 
 #include "daemon/web/server.h"
 
-enum { MU_WEB_PAGE_POLICY_SIZE = 512 };
+/* Returns whether 'path' is that of a file. */
+bool mu_web_page_has(const char *path);
 
-struct mu_web_page {
-    char policy[MU_WEB_PAGE_POLICY_SIZE]; /* What the page may load and run: itself. */
-};
-
-/* Fills in the policy. 0 or negative errno. */
-MU_NODISCARD int mu_web_page_init(struct mu_web_page *page);
-
-/* Sends the page. */
-enum MHD_Result mu_web_page_answer(const struct mu_web_page *page,
-                                   const struct mu_web_request *request);
+/* Sends the file of a request whose path mu_web_page_has() accepts. */
+enum MHD_Result mu_web_page_answer(const struct mu_web_request *request);
 
 #endif /* MU_DAEMON_WEB_PAGE_H */

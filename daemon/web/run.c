@@ -16,14 +16,14 @@
 enum { ANSWER_SIZE_MAX = 32 << 20 };
 
 static int
-run(const char *const *words, int64_t timeout_ms, const int outputs[2], int *ret_code)
+run(const char *const *words, int64_t timeout_ms, const int fds[3], int *ret_code)
 {
     const char *argv[MU_WEB_RUN_WORDS_MAX + 2] = {"muster"};
     const struct mu_spawn spawn = {.argv = argv,
                                    .options = {.resets_signals = true,
-                                               .stdin_fd = MU_SPAWN_NULL,
-                                               .stdout_fd = outputs[0],
-                                               .stderr_fd = outputs[1]}};
+                                               .stdin_fd = fds[0],
+                                               .stdout_fd = fds[1],
+                                               .stderr_fd = fds[2]}};
     int status;
 
     for (unsigned i = 0; words[i]; i++) {
@@ -71,17 +71,33 @@ take(int fd, char **ret_text, size_t *ret_size)
     return 0;
 }
 
+/* Returns a descriptor from which 'text' can be read, or -1 with errno. */
+static int
+input_open(const char *text)
+{
+    size_t size = strlen(text);
+    int fd = memfd_create("in", MFD_CLOEXEC);
+
+    if (fd >= 0 && pwrite(fd, text, size, 0) != (ssize_t)size) {
+        (void)close(fd);
+        errno = ENOSPC;
+        return -1;
+    }
+    return fd;
+}
+
 int
-mu_web_run(const char *const *words, int64_t timeout_ms,
+mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
            struct mu_web_run_answer *ret_answer)
 {
     struct mu_web_run_answer answer = {0};
+    int in = input_open(input ? input : "");
     int out = memfd_create("out", MFD_CLOEXEC);
     int said = memfd_create("said", MFD_CLOEXEC);
     size_t said_size;
-    int error = out < 0 || said < 0
+    int error = in < 0 || out < 0 || said < 0
                     ? -errno
-                    : run(words, timeout_ms, (int[]){out, said}, &answer.code);
+                    : run(words, timeout_ms, (int[]){in, out, said}, &answer.code);
 
     if (!error) {
         error = take(out, &answer.out, &answer.out_size);
@@ -93,6 +109,9 @@ mu_web_run(const char *const *words, int64_t timeout_ms,
         free(answer.out);
     } else {
         *ret_answer = answer;
+    }
+    if (in >= 0) {
+        (void)close(in);
     }
     if (out >= 0) {
         (void)close(out);

@@ -12,7 +12,7 @@
 
 #include "base/attr.h"
 
-enum { MU_WEB_RUN_WORDS_MAX = 16 };
+enum { MU_WEB_RUN_WORDS_MAX = 256 };
 
 struct mu_web_run_answer {
     int code;  /* The command's exit status. */
@@ -21,9 +21,9 @@ struct mu_web_run_answer {
     char *said; /* The same of its remarks and errors. */
 };
 
-/* Runs muster with 'words', which end with null, and waits for it. 0, -ETIMEDOUT
- * (it was ended), or another negative errno. */
-MU_NODISCARD int mu_web_run(const char *const *words, int64_t timeout_ms,
+/* Runs muster with 'words', which end with null, and with 'input' (may be null) on its
+ * standard input, and waits for it. 0, -ETIMEDOUT (it was ended), or another negative errno. */
+MU_NODISCARD int mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
                             struct mu_web_run_answer *ret_answer);
 
 #endif /* MU_DAEMON_WEB_RUN_H */

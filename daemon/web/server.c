@@ -49,9 +49,10 @@ struct mu_web_server {
 
 /* A request that comes in. */
 struct parcel {
-    char body[MU_WEB_SERVER_BODY_SIZE + 1];
     size_t size;
+    size_t size_max;
     bool is_too_long;
+    char body[]; /* Of 'size_max' bytes and a NUL. */
 };
 
 /* ---- Deadlines ------------------------------------------------------------------ */
@@ -199,6 +200,21 @@ may_ask(struct mu_web_server *server, const char *address)
     return may;
 }
 
+/* Pages of a large allocation that the body does not fill use no memory. */
+static struct parcel *
+parcel_new(const struct mu_web_server *server, const struct mu_web_request *request)
+{
+    const struct mu_web_server_options *options = &server->options;
+    size_t size_max = options->body_size_max ? options->body_size_max(options->context, request)
+                                             : MU_WEB_SERVER_BODY_SIZE;
+    struct parcel *parcel = calloc(1, sizeof(*parcel) + size_max + 1);
+
+    if (parcel) {
+        parcel->size_max = size_max;
+    }
+    return parcel;
+}
+
 /* Called for the head, for each part of the body, and at the end. */
 static enum MHD_Result
 /* NOLINTNEXTLINE(readability-function-size): the library's type. */
@@ -213,11 +229,11 @@ request_comes(void *user, struct MHD_Connection *connection, const char *path,
     (void)version;
     if (!parcel) {
         deadline_set(connection, REQUEST_MS);
-        *context = calloc(1, sizeof(*parcel));
+        *context = parcel_new(server, &request);
         return *context ? MHD_YES : MHD_NO;
     }
     if (*size > 0) {
-        if (*size > MU_WEB_SERVER_BODY_SIZE - parcel->size) {
+        if (*size > parcel->size_max - parcel->size) {
             parcel->is_too_long = true;
         } else {
             memcpy(parcel->body + parcel->size, data, *size);
@@ -249,7 +265,7 @@ request_ends(void *user, struct MHD_Connection *connection, void **context,
     (void)user;
     (void)code;
     if (parcel) {
-        explicit_bzero(parcel, sizeof(*parcel)); /* It may be a password. */
+        explicit_bzero(parcel->body, parcel->size); /* It may be a password. */
         free(parcel);
         *context = NULL;
     }
@@ -270,7 +286,9 @@ mu_web_server_send(const struct mu_web_request *request, struct MHD_Response *re
     enum MHD_Result result;
 
     (void)MHD_add_response_header(response, "Content-Type", answer->type);
-    (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    (void)MHD_add_response_header(response, "Cache-Control",
+                                  answer->is_immutable ? "max-age=31536000, immutable"
+                                                       : "no-store");
     (void)MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
     for (unsigned i = 0; answer->headers && answer->headers[i]; i += 2) {
         (void)MHD_add_response_header(response, answer->headers[i],

@@ -41,6 +41,9 @@ struct mu_web_server_options {
     /* Null, or tells which paths must always be answered. They are not rate-limited, and
      * old connections are closed instead of refusing new ones. */
     bool (*is_vital)(const char *path);
+    /* Null, or returns the size limit of the body, given the head of a request. The default is
+     * MU_WEB_SERVER_BODY_SIZE. */
+    size_t (*body_size_max)(void *context, const struct mu_web_request *request);
     /* Answers with mu_web_server_answer() or another MHD_queue_response(). */
     enum MHD_Result (*handle)(void *context, const struct mu_web_request *request);
     void *context;
@@ -60,6 +63,7 @@ struct mu_web_answer {
     char *text;       /* On the heap; taken over. Null: empty. */
     size_t size;
     const char *const *headers; /* Name, value, ..., null; or null. */
+    bool is_immutable;          /* The content of this path never changes. */
 };
 
 /* Sends 'answer', with what keeps browsers from guessing and keeping. */

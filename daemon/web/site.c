@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "daemon/web/action.h"
 #include "daemon/web/page.h"
 #include "daemon/web/rate.h"
 #include "sys/clock.h"
@@ -27,7 +28,6 @@ struct mu_web_site {
     struct mu_web_watch *watch;
     pthread_mutex_t lock; /* Of 'logins'. */
     struct mu_web_rate logins;
-    struct mu_web_page page;
 };
 
 struct route {
@@ -112,14 +112,6 @@ header(const struct mu_web_request *request, const char *name)
 
 /* ---- Looking -------------------------------------------------------------------- */
 
-static enum MHD_Result
-answer_page(struct mu_web_site *site, const struct mu_web_request *request,
-            const struct mu_web_person *person)
-{
-    (void)person;
-    return mu_web_page_answer(&site->page, request);
-}
-
 /* What the person may do. */
 static enum MHD_Result
 answer_hello(struct mu_web_site *site, const struct mu_web_request *request,
@@ -188,7 +180,8 @@ answer_me(struct mu_web_site *site, const struct mu_web_request *request,
         return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
     }
     return send_json(request, MHD_HTTP_OK,
-                     json_pack("{s:s, s:I}", "user", person->name, "seen",
+                     json_pack("{s:s, s:s, s:I}", "user", person->name, "version",
+                               PACKAGE_VERSION, "seen",
                                (json_int_t)mu_web_watch_wait(site->watch, 0, 0)),
                      NULL);
 }
@@ -392,13 +385,28 @@ answer_do(struct mu_web_site *site, const struct mu_web_request *request,
     return send_ask(site, request, person, body);
 }
 
+/* A read-only request of muster-api(7). */
+static enum MHD_Result
+answer_ask(struct mu_web_site *site, const struct mu_web_request *request,
+           const struct mu_web_person *person)
+{
+    json_t *body = json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
+
+    if (!json_is_string(json_object_get(body, "request"))) {
+        json_decref(body);
+        return send_error(request, MHD_HTTP_BAD_REQUEST,
+                          "invalid request: missing field \"request\"");
+    }
+    return send_ask(site, request, person, json_pack("{s:o}", "ask", body));
+}
+
 /* ---- Who gets what -------------------------------------------------------------- */
 
 static const struct route routes[] = {
-    {"/", "GET", true, answer_page},
     {"/api/login", "POST", true, answer_login},
     {"/api/logout", "POST", false, answer_logout},
     {"/api/do", "POST", false, answer_do},
+    {"/api/ask", "POST", false, answer_ask},
     {"/api/me", "GET", false, answer_me},
     {"/api/hello", "GET", false, answer_hello},
     {"/api/status", "GET", false, answer_status},
@@ -434,13 +442,33 @@ find_by_token(struct mu_web_site *site, const char *token, struct mu_web_person 
            strcmp(dot + 1, ret_person->guard) == 0;
 }
 
+static bool
+find_person(struct mu_web_site *site, const struct mu_web_request *request,
+            struct mu_web_person *ret_person)
+{
+    const char *cookie = cookie_value(request);
+    const char *token = header(request, "X-Muster-Token");
+
+    return *token ? find_by_token(site, token, ret_person)
+                  : cookie && mu_web_sessions_find(site->people, cookie, ret_person);
+}
+
+size_t
+mu_web_site_body_size_max(void *context, const struct mu_web_request *request)
+{
+    struct mu_web_person person;
+
+    return strcmp(request->path, "/api/do") == 0 && find_person(context, request, &person)
+               ? MU_WEB_ACTION_REQUEST_SIZE_MAX
+               : MU_WEB_SERVER_BODY_SIZE;
+}
+
 enum MHD_Result
 mu_web_site_handle(void *context, const struct mu_web_request *request)
 {
     struct mu_web_site *site = context;
     struct mu_web_person person = {0};
     const struct route *route = NULL;
-    const char *cookie = cookie_value(request);
     const char *token = header(request, "X-Muster-Token");
     bool is_post = strcmp(request->method, "POST") == 0;
     bool is_known;
@@ -451,6 +479,9 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
             route = &routes[i];
         }
     }
+    if (!route && strcmp(request->method, "GET") == 0 && mu_web_page_has(request->path)) {
+        return mu_web_page_answer(request);
+    }
     if (!route) {
         return send_error(request, MHD_HTTP_NOT_FOUND, "page not found");
     }
@@ -460,8 +491,7 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
                           "unsupported content type; "
                           "expected application/json");
     }
-    is_known = *token ? find_by_token(site, token, &person)
-                      : cookie && mu_web_sessions_find(site->people, cookie, &person);
+    is_known = find_person(site, request, &person);
     if (!route->is_for_all) {
         if (!is_known) {
             return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
@@ -483,8 +513,7 @@ mu_web_site_new(struct mu_web_sessions *people, struct mu_web_watch *watch)
 {
     struct mu_web_site *site = calloc(1, sizeof(*site));
 
-    if (!site || mu_web_page_init(&site->page) < 0) {
-        free(site);
+    if (!site) {
         return NULL;
     }
     site->people = people;

@@ -21,4 +21,7 @@ struct mu_web_site *mu_web_site_new(struct mu_web_sessions *people,
 /* Handles a request; 'context' is a struct mu_web_site. */
 enum MHD_Result mu_web_site_handle(void *context, const struct mu_web_request *request);
 
+/* Returns the size limit of a request's body: only a user who is logged in may send much. */
+size_t mu_web_site_body_size_max(void *context, const struct mu_web_request *request);
+
 #endif /* MU_DAEMON_WEB_SITE_H */

@@ -351,7 +351,7 @@ metrics_run(void *user)
         changes = watch->changes;
         (void)pthread_mutex_unlock(&watch->lock);
         began_ms = steady_ms();
-        (void)!mu_web_run(words, METRICS_MS, &answer); /* Its code tells. */
+        (void)!mu_web_run(words, NULL, METRICS_MS, &answer); /* Its code tells. */
         took_ms = steady_ms() - began_ms;
         metrics_take(watch, &answer, changes);
         pause_ms(pause_after(answer.code, took_ms));

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Configuration: the <configuration> element of the CIB, as the user may see it.
+ *
+ * Forms edit this XML in place, so they keep everything that they do not show. */
+
+import {ask} from "./api.js";
+import {query} from "./state.js";
+import {parseXml} from "./trusted.js";
+
+async function fetchConfiguration() {
+  const {xml, base, partial} = await ask("cib", {status: false});
+  const root = parseXml(xml).querySelector("configuration");
+  if (!root) throw new Error("you may not read the configuration; ask for an ACL role with read access");
+  return {root, revision: base, isPartial: Boolean(partial)};
+}
+
+/* A query whose value is {root, revision, isPartial}. Do not modify it. */
+export const configuration = () => query("configuration", fetchConfiguration, {refresh: "revision"});
+
+export const findById = (root, id) => root.querySelector(`[id="${CSS.escape(id)}"]`);
+
+/* Returns a request for propose() that applies edit(root) to the current configuration.
+ * 'edit' may throw an Error for the user. */
+export const editConfiguration = edit => async () => {
+  const {root, revision} = await fetchConfiguration();
+  edit(root);
+  return {do: "apply", text: new XMLSerializer().serializeToString(root), revision};
+};

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* State: what the console knows about the cluster, and when it draws.
+ *
+ * Whatever changes what is shown calls redraw(). A view reads 'state', and asks for other data
+ * with query() while it draws. */
+
+import {span} from "./format.js";
+
+const initial = () => ({
+  me: null,      /* The user, and the version of the server. */
+  hello: null,   /* The user's permissions; null until they are known. */
+  status: null,  /* Never null while a view is drawn. */
+  trouble: null, /* Why the status is stale; null while it is current. */
+  changes: 0,    /* Counts the events of the cluster. */
+});
+
+export const state = initial();
+
+const queries = new Map();
+let draw = () => {};
+let isDrawDue = false;
+
+export function onDraw(callback) {
+  draw = callback;
+}
+
+export function drawNow() {
+  isDrawDue = false;
+  queries.forEach(entry => { entry.isUsed = false; });
+  draw();
+  for (const [key, entry] of queries) {
+    if (!entry.isUsed) queries.delete(key);
+  }
+}
+
+/* A timer, because a page in the background gets no animation frames but must update its title. */
+export function redraw() {
+  if (isDrawDue) return;
+  isDrawDue = true;
+  setTimeout(() => isDrawDue && drawNow());
+}
+
+/* Forgets everything that was learned in the name of a user. */
+export function reset() {
+  Object.assign(state, initial());
+  queries.clear();
+}
+
+/* The revision of the configuration, without the counter of status updates. */
+export const revision = () => state.status.cluster.revision?.split(".", 2).join(".");
+
+/* The time by the cluster's clock; the browser's may be wrong. */
+export const now = () => Date.parse(state.status.now) + performance.now() - state.status.receivedAt;
+
+export const age = when => when ? span(now() - Date.parse(when)) : "";
+
+function stampOf(refresh) {
+  if (typeof refresh === "number") return Math.floor(performance.now() / refresh);
+  return {change: () => state.changes, revision, never: () => 0}[refresh]();
+}
+
+const RETRY_MS = 3000;
+
+async function reload(entry, load, pauseMs) {
+  entry.isLoading = true;
+  try {
+    Object.assign(entry, {value: await load(), error: null});
+  } catch (error) {
+    Object.assign(entry, {error, stamp: null});
+  }
+  redraw();
+  setTimeout(() => {
+    entry.isLoading = false;
+    redraw();
+  }, entry.error ? RETRY_MS : pauseMs);
+}
+
+/* Returns {value, error} of the promise that load() returns; 'value' is undefined at first, and
+ * is kept if a later load fails. 'refresh' is "change" (after each event of the cluster),
+ * "revision", "never", or an interval in milliseconds. Loads never overlap and are at least
+ * 'pauseMs' apart. A query that a redraw does not use is forgotten. */
+export function query(key, load, {refresh = "change", pauseMs = 500} = {}) {
+  if (!queries.has(key)) queries.set(key, {value: undefined, error: null, stamp: null, isLoading: false});
+  const entry = queries.get(key);
+  const stamp = stampOf(refresh);
+  entry.isUsed = true;
+  if (entry.stamp !== stamp && !entry.isLoading) {
+    entry.stamp = stamp;
+    reload(entry, load, pauseMs);
+  }
+  return entry;
+}
+
+/* Makes the next redraw load a query again. */
+export function invalidate(key) {
+  if (queries.has(key)) queries.get(key).stamp = null;
+  redraw();
+}

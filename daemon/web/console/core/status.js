@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Status: reads the response to "status" as "muster status" does. Pure functions. */
+
+const PENDING = {
+  start: "starting", stop: "stopping", promote: "promoting", demote: "demoting",
+  monitor: "monitoring", migrate_to: "migrating", migrate_from: "migrating",
+};
+
+export const isHealthy = one =>
+  one.state !== "unknown" && !one.reason && !one.pending && !one.failed && !one.blocked && one.managed !== false;
+
+export const isRemote = node => Boolean(node.kind) && node.kind !== "member";
+
+export function treeOf(resources) {
+  const known = new Map();
+  const tops = [];
+  for (const one of resources) {
+    const parent = known.get(one.parent);
+    const item = {one, below: [], top: null};
+    item.top = parent ? parent.top : item;
+    (parent ? parent.below : tops).push(item);
+    known.set(one.id, item);
+  }
+  return tops;
+}
+
+export function tallyOf(item, tally = {count: 0, active: 0, promoted: 0, healthy: 0, since: "", nodes: new Set(),
+                                promotedNodes: new Set()}) {
+  const one = item.one;
+  if (item.below.length) {
+    item.below.forEach(child => tallyOf(child, tally));
+    if (one.kind === "bundle" || one.kind === "replica") tally.nodes = new Set(one.nodes);
+    return tally;
+  }
+  tally.count++;
+  const isKnown = one.state !== "unknown";
+  tally.active += isKnown && one.nodes.length > 0;
+  if (isKnown && one.role === "Promoted") {
+    tally.promoted++;
+    one.nodes.forEach(node => tally.promotedNodes.add(node));
+  }
+  tally.healthy += isHealthy(one);
+  if (one.since && one.since > tally.since) tally.since = one.since;
+  one.nodes.forEach(node => tally.nodes.add(node));
+  return tally;
+}
+
+export const placesOf = tally => [...tally.nodes].map(node =>
+  tally.nodes.size > 1 && tally.promotedNodes.has(node) ? `${node} (promoted)` : node);
+
+export function stateOf(one, tally) {
+  if (one.state === "unknown") return ["bad", "?", "unknown"];
+  if (one.pending) return ["warn", "◌", PENDING[one.pending] || one.pending];
+  if (one.failed) return ["bad", "✗", "failed"];
+  if (tally.promoted) return ["good", "◉", "promoted"];
+  if (!tally.active) return ["warn", "○", "stopped"];
+  return [tally.healthy < tally.count ? "warn" : "good", "●",
+          tally.active < tally.count ? "partly started" : "started"];
+}
+
+export function noteOf(one) {
+  return [one.blocked && "blocked", one.managed === false && "unmanaged", one.reason].filter(text => text).join(", ");
+}
+
+export function nodeState(node) {
+  if (node.unclean) return ["bad", "✗", "unclean"];
+  if (!node.online) return ["bad", "○", node.state];
+  if (node.standby) return ["warn", "●", "standby"];
+  return node.maintenance ? ["warn", "●", "maintenance"] : ["good", "●", node.state];
+}
+
+/* An older daemon has only 'survives'. */
+export const verdictOf = cluster => "verdict" in cluster ? cluster.verdict : cluster.survives;
+
+export const isFenceDevice = resource => Boolean(resource.agent?.startsWith("stonith:"));

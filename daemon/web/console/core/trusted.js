@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Trusted: the only two places where the content security policy lets a string become more
+ * than text. One parses XML into a document that is never shown; one loads a library. */
+
+import {el} from "./dom.js";
+
+const policy = window.trustedTypes?.createPolicy("muster", {createHTML: text => text, createScriptURL: path => path});
+
+export const parseXml = text => new DOMParser().parseFromString(policy?.createHTML(text) ?? text, "application/xml");
+
+const LIBRARIES = {
+  Chart: {files: ["chart.min.js"], package: "libjs-chart.js"},
+  CodeMirror: {files: ["codemirror.js", "codemirror.css"], package: "libjs-codemirror"},
+  dagre: {files: ["dagre.min.js"], package: "node-dagre-layout"},
+};
+
+const loadFile = file => new Promise((onload, onerror) => {
+  const path = `/library/${file}`;
+  const isStyle = file.endsWith(".css");
+  const element = el(isStyle ? "link" : "script", {onload, onerror, ...isStyle && {rel: "stylesheet", href: path}});
+  if (!isStyle) element.src = policy?.createScriptURL(path) ?? path;
+  /* First, so that the console's style sheet overrides a library's. */
+  document.head.prepend(element);
+});
+
+/* Resolves to the global object 'name' of a library. */
+export async function loadLibrary(name) {
+  const library = LIBRARIES[name];
+  try {
+    if (!window[name]) await Promise.all(library.files.map(loadFile));
+  } catch {
+    throw new Error(`cannot load the library ${name}; install the package ${library.package} on this node`);
+  }
+  return window[name];
+}

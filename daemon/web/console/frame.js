@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Frame: what surrounds every view. It shows the cluster's health wherever the user is. */
+
+import {el} from "./core/dom.js";
+import {healthOf} from "./core/health.js";
+import {state} from "./core/state.js";
+import {button, stateMark} from "./core/widgets.js";
+import {SECTIONS} from "./routes.js";
+
+const ICON_COLORS = {good: "%230f7a42", warn: "%23d98200", bad: "%23c01f2e"};
+
+function drawTitle({color, mark, words}) {
+  const title = `${mark} ${state.status?.cluster.name || "cluster"}: ${words.toLowerCase()} – Muster`;
+  if (document.title === title) return;
+  document.title = title;
+  document.getElementById("icon").href = "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' " +
+    `viewBox='0 0 9 9'><circle cx='4.5' cy='4.5' r='4' fill='${ICON_COLORS[color]}'/></svg>`;
+}
+
+/* 'entries' are [text, path, isCurrent]. */
+const navigation = (label, entries) => el("nav", {"aria-label": label}, el("ul", null,
+  entries.map(([text, path, isCurrent]) =>
+    el("li", null, el("a", {href: `#/${path}`, "aria-current": isCurrent && "page"}, text)))));
+
+export function drawFrame({section, route}, content, onLogOut) {
+  const health = healthOf(state);
+  const [first] = state.trouble ? [] : health.problems;
+  const tabs = SECTIONS[section]?.filter(one => one.tab) ?? [];
+  drawTitle(health);
+  return [
+    el("header", null,
+      el("p", {id: "news", class: "unseen", role: "status"}, `${health.words}. `, first && `${first.what}: ${first.text}`),
+      el("div", {class: "row apart"},
+        el("div", {class: "row"},
+          el("strong", null, "Muster"), el("span", {id: "version", class: "dim"}, state.me.version),
+          el("strong", {id: "cluster"}, state.status?.cluster.name),
+          stateMark([health.color, health.mark, health.words])),
+        el("div", {class: "row"},
+          el("span", {id: "user", class: "dim"}, state.me.user), button("Log out", onLogOut, {id: "leave"}))),
+      navigation("Sections", Object.entries(SECTIONS).filter(([, routes]) => routes.length)
+        .map(([name, routes]) => [name, routes[0].path, name === section]))),
+    el("main", {class: "stack"},
+      state.trouble && el("p", {id: "stale", class: "card bad", role: "alert"}, health.details),
+      tabs.length > 1 && navigation(section, tabs.map(one => [one.tab, one.path, one === route])),
+      content),
+  ];
+}

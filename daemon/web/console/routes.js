@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Routes: the sections of the console and the address of each view.
+ *
+ * A view is a module whose default export is called with the parameters of the address when the
+ * user opens it. It returns a function that draws the view; its variables are the view's state.
+ * A route with a 'tab' is listed below its section, and the first route of a section opens it. */
+
+export const SECTIONS = {
+  "Overview": [
+    {path: "", module: "overview/overview.js"},
+  ],
+  "Map": [
+  ],
+  "Resources": [
+    {path: "resource/:id", module: "operations/resource.js"},
+  ],
+  "Nodes": [
+  ],
+  "Fencing": [
+  ],
+  "Configuration": [
+  ],
+  "Jobs": [
+  ],
+  "History": [
+  ],
+  "Checks": [
+  ],
+};
+
+function match(pattern, parts) {
+  const words = pattern.split("/");
+  const isMatch = words.length === parts.length && words.every((word, i) => word[0] === ":" || word === parts[i]);
+  return isMatch && Object.fromEntries(words.flatMap((word, i) => word[0] === ":" ? [[word.slice(1), parts[i]]] : []));
+}
+
+function decode(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
+/* Returns {section, route, parameters} for the fragment of an address, or null. The parameters
+ * include those of its query, as in #/events?node=node1. */
+export function findRoute(hash) {
+  const [path, search] = hash.replace(/^#\/?/, "").split("?");
+  const parts = path.split("/").map(decode);
+  for (const [section, routes] of Object.entries(SECTIONS)) {
+    for (const route of routes) {
+      const found = match(route.path, parts);
+      if (found) return {section, route, parameters: {...Object.fromEntries(new URLSearchParams(search)), ...found}};
+    }
+  }
+  return null;
+}
