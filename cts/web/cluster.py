@@ -13,12 +13,19 @@ import subprocess
 import tempfile
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
 REQUEST, RESPONSE, EVENT = 1, 2, 3
 PASSWORD = "right"
 HERE = os.path.dirname(os.path.abspath(__file__))
+CIB = ('<cib admin_epoch="0" epoch="12" num_updates="3"><configuration><crm_config/><nodes>{nodes}</nodes>'
+       '<resources>{resources}</resources><constraints>{constraints}</constraints></configuration></cib>')
+PRIMITIVE = ('<primitive id="{id}" class="ocf" provider="heartbeat" type="Dummy">'
+             '<instance_attributes id="{id}-params"><nvpair id="{id}-state" name="state" value="/run/{id}"/>'
+             '</instance_attributes><operations><op id="{id}-monitor" name="monitor" interval="10s"/>'
+             '</operations></primitive>')
 
 
 def read_frame(connection: socket.socket) -> Any:
@@ -51,6 +58,41 @@ def large(count: int) -> Any:
     return status
 
 
+def generate(nodes_count: int = 200, resources_count: int = 1000) -> tuple[Any, str]:
+    """The status and the CIB of a healthy cluster, for Cluster(status, cib=cib).
+
+    The nodes are node1...; those after the 32nd are remote nodes. The resources are service-0...
+    Of every ten, the first three form a group, the next two are ordered after it and colocated
+    with it, and the sixth prefers its node."""
+    status = example("healthy")
+    names = [f"node{i + 1}" for i in range(nodes_count)]
+    primitive = next(one for one in status["resources"] if one["kind"] == "primitive")
+    resources: list[Any] = []
+    elements, constraints = "", ""
+    for i in range(resources_count):
+        name, group, place = f"service-{i}", f"group-{i // 10}", i % 10
+        node = names[(i // 10 * 7 + max(place - 4, 0) * 31) % nodes_count]
+        common = {**primitive, "state": "started", "parent": None, "nodes": [node]}
+        if place == 0:
+            resources.append({**common, "id": group, "kind": "group", "agent": None})
+            elements += f'<group id="{group}">'
+        resources.append({**common, "id": name, "parent": group if place < 3 else None})
+        elements += PRIMITIVE.format(id=name)
+        if place == 2 or (place < 2 and i == resources_count - 1):
+            elements += "</group>"
+        if place in (3, 4):
+            constraints += (f'<rsc_order id="{name}-order" first="{group}" then="{name}"/>'
+                            f'<rsc_colocation id="{name}-with" rsc="{name}" with-rsc="{group}" score="INFINITY"/>')
+        if place == 5:
+            constraints += f'<rsc_location id="{name}-place" rsc="{name}" node="{node}" score="100"/>'
+    counts = Counter(one["nodes"][0] for one in resources if one["kind"] == "primitive")
+    status.update(resources=resources, down=[], schedules=[], nodes=[
+        {**status["nodes"][0], "name": name, "id": i + 1, "kind": "member" if i < 32 else "remote",
+         "coordinator": name == "node2", "resources": counts[name]} for i, name in enumerate(names)])
+    nodes = "".join(f'<node id="{i + 1}" uname="{name}"/>' for i, name in enumerate(names[:32]))
+    return status, CIB.format(nodes=nodes, resources=elements, constraints=constraints)
+
+
 def free_address() -> str:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
@@ -61,8 +103,11 @@ class Cluster:
     """Serves the page at 'address' as long as the block lasts."""
 
     def __init__(self, status: Any, *options: str, program: str = "daemon/web/muster-web",
-                 path: str | None = None) -> None:
+                 path: str | None = None, cib: str | None = None) -> None:
         self.status = status
+        self.cib = cib or CIB.format(nodes="", resources="", constraints="")
+        # {request of muster-api(7): its result, or a function of the request}; replaces the default.
+        self.answers: dict[str, Any] = {}
         self.history: Any = {"notes": [], "failovers": []}
         self.timelines: dict[str, Any] = {}
         # {verb: function of a request that gives code, answer and remarks}
@@ -118,23 +163,35 @@ class Cluster:
     # -- the other side of the sockets
 
     def answer(self, question: Any) -> Any:
+        """The response to a request of muster-api(7)."""
         name = question["request"]
-        if name == "timeline":
-            return self.timelines[question["id"]]
+        now, revision = self.status["now"], self.status["cluster"].get("revision") or "0.0.0"
+        base = revision.rpartition(".")[0]
         if name == "hello":
             with self.hello_lock:
-                return {"may_change": self.may_change}
-        return {
+                return {"result": {"may_change": self.may_change}}
+        result = {
             "status": self.status, "history": self.history, "events": {}, "version": {},
+            "timeline": self.timelines.get(question.get("id")),
             "nodes": {"local": self.status["nodes"][0]["name"]},
-        }[name]
+            "cib": {"xml": self.cib, "base": base, "partial": False},
+            "revisions": {"current": base, "revisions": []},
+            "jobs": {"jobs": [], "queues": [], "series": []},
+            "load": {"nodes": []},
+            "plan": {"now": now, "idle": True, "revision": revision, "flights": [], "actions": [],
+                     "warnings": [], "next_change": None},
+            **self.answers,
+        }.get(name)
+        if result is None:
+            return {"error": {"code": -38, "text": f'the played cluster has no answer to "{name}"'}}
+        return {"result": result(question) if callable(result) else result}
 
     def play_daemon(self, connection: socket.socket) -> None:
         while (question := read_frame(connection)) is not None:
             with self.daemon_lock:
                 answer = self.answer(question)
             try:
-                write_frame(connection, RESPONSE, {"result": answer})
+                write_frame(connection, RESPONSE, answer)
             except BrokenPipeError:  # The client has timed out.
                 return
             if question["request"] == "events":
@@ -160,9 +217,13 @@ class Cluster:
         with connection:
             request = read_frame(connection)
             if "ask" in request:
-                write_frame(connection, RESPONSE, {"result": self.answer(request["ask"])})
+                write_frame(connection, RESPONSE, self.answer(request["ask"]))
                 return
             self.asked.append(request)
+            if request["do"] not in self.deeds:
+                write_frame(connection, RESPONSE, {"error": {
+                    "code": -22, "text": f'the played cluster has no action "{request["do"]}"'}})
+                return
             code, answer, said = self.deeds[request["do"]](request)
             write_frame(connection, RESPONSE,
                         {"result": {"code": code, "answer": answer, "said": said}})
