@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/authorize.h"
+#include "api/permissions.h"
 #include "api/remote_pace.h"
 #include "api/request.h"
 #include "api/schedule_remote.h"
@@ -29,6 +30,11 @@ static const char acls[] =
                      GRANT("web-2", "write", "//primitive[@id='web']")
                      GRANT("web-3", "deny", "//primitive[@id='db']"))
     ROLE("no-db", GRANT("no-db-1", "deny", "//primitive[@id='db']"))
+    ROLE("operator", GRANT("op-1", "read", "/cib") GRANT("op-2", "deny", "//*[@id='db']")
+                     GRANT("op-3", "write", "//nvpair[@name='target-role' or @name='standby']")
+                     GRANT("op-4", "write", "//rsc_location[@rsc='web']")
+                     GRANT("op-5", "write", "/cib/status"))
+    USER("operator", "operator")
     USER("admin", "all") USER("viewer", "all") USER("auditor", "monitor")
     USER("webmaster", "web-team")
     "<acl_group id='guests'><role id='no-db'/></acl_group>";
@@ -41,6 +47,8 @@ static const struct mu_api_credentials auditor = {
     .uid = 3, .user = "auditor", .may_change = true};
 static const struct mu_api_credentials webmaster = {
     .uid = 4, .user = "webmaster", .may_change = true};
+static const struct mu_api_credentials operator_user = {
+    .uid = 7, .user = "operator", .may_change = true};
 static const struct mu_api_credentials roleless = {
     .uid = 5, .user = "roleless", .may_change = true};
 static const struct mu_api_credentials submitter = {
@@ -420,6 +428,55 @@ START_TEST(a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it)
 }
 END_TEST
 
+#define EVERYTHING                                                                        \
+    "read_all fence_check jobs configuration rollback new_resource constraints options "  \
+    "maintenance resource start move cleanup resource_maintenance node standby "          \
+    "node_maintenance fence "
+
+static const struct {
+    const struct mu_api_credentials *who;
+    bool has_acls;
+    const char *granted;
+} grants[] = {
+    {&root, true, EVERYTHING},
+    {&admin, true, EVERYTHING},
+    {&webmaster, false, EVERYTHING},
+    {&viewer, false, "read_all "},
+    {&viewer, true, "read_all "},
+    {&auditor, true, "read_all fence_check "},
+    {&webmaster, true, "configuration resource start resource_maintenance "},
+    {&operator_user, true, "configuration start move cleanup standby fence "},
+    {&roleless, true, ""},
+};
+
+START_TEST(permissions_predict_the_authorization)
+{
+    const struct mu_api_credentials *who = grants[_i].who;
+    struct mu_authorize_client client;
+    const char *granted = "";
+    const char *key;
+    json_t *value;
+    json_t *list;
+
+    configure(grants[_i].has_acls);
+    client = mu_authorize_client(&cache, &state, who, 1000);
+    list = mu_permissions_list(&client, &arena);
+    json_object_foreach(list, key, value)
+    {
+        /* "db" is hidden from the restricted users, so "web" is all that they see. */
+        ck_assert(json_is_boolean(value));
+        granted = json_is_true(value) ? mu_text_make(&arena, "%s%s ", granted, key) : granted;
+    }
+    ck_assert_str_eq(granted, grants[_i].granted);
+    ck_assert_int_eq(json_is_true(json_object_get(list, "fence")),
+                     authorize(who, json_loads(FENCE, 0, NULL)) == 0);
+    ck_assert_int_eq(
+        json_is_true(json_object_get(list, "cleanup")),
+        authorize(who, json_loads(ASK("cleanup", ", \"resource\": \"web\""), 0, NULL)) == 0);
+    json_decref(list);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -431,6 +488,8 @@ main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, groups_and_acls_decide, 0,
                         (int)(2 * sizeof(cases) / sizeof(cases[0])));
+    tcase_add_loop_test(tcase, permissions_predict_the_authorization, 0,
+                        (int)(sizeof(grants) / sizeof(grants[0])));
     tcase_add_test(tcase, hidden_objects_survive_a_change);
     tcase_add_test(tcase, a_change_outside_the_role_is_denied);
     tcase_add_test(tcase, a_reader_cannot_get_the_raw_state);

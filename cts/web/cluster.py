@@ -20,6 +20,8 @@ from typing import Any
 REQUEST, RESPONSE, EVENT = 1, 2, 3
 PASSWORD = "right"
 HERE = os.path.dirname(os.path.abspath(__file__))
+PERMISSIONS = """configuration rollback new_resource constraints options maintenance fence_check jobs resource
+    start move cleanup resource_maintenance node standby node_maintenance fence""".split()
 CIB = ('<cib admin_epoch="0" epoch="12" num_updates="3"><configuration><crm_config/><nodes>{nodes}</nodes>'
        '<resources>{resources}</resources><constraints>{constraints}</constraints></configuration></cib>')
 PRIMITIVE = ('<primitive id="{id}" class="ocf" provider="heartbeat" type="Dummy">'
@@ -167,9 +169,10 @@ class Cluster:
         name = question["request"]
         now, revision = self.status["now"], self.status["cluster"].get("revision") or "0.0.0"
         base = revision.rpartition(".")[0]
-        if name == "hello":
+        if name in ("hello", "permissions") and name not in self.answers:
             with self.hello_lock:
-                return {"result": {"may_change": self.may_change}}
+                return {"result": {"may_change": self.may_change} if name == "hello" else
+                        {**dict.fromkeys(PERMISSIONS, self.may_change), "read_all": True}}
         result = {
             "status": self.status, "history": self.history, "events": {}, "version": {},
             "timeline": self.timelines.get(question.get("id")),

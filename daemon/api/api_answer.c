@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/permissions.h"
 #include "api/response.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
@@ -39,6 +40,20 @@ answer_version(struct mu_api *api, const struct mu_api_call *call)
     mu_api_respond(api, call->client,
                    json_pack("{s:s, s:s}", "program", "musterd", "version",
                              PACKAGE_VERSION));
+}
+
+static void
+answer_permissions(struct mu_api *api, const struct mu_api_call *call)
+{
+    const struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
+
+    if (!client.state || !client.state->config) {
+        mu_api_access_refuse(api, call->client, -EAGAIN,
+                             "the permissions are unknown, because this node has no "
+                             "configuration yet; try again later");
+        return;
+    }
+    mu_api_access_tell(api, call->client, mu_permissions_list(&client, &api->scratch));
 }
 
 /* The cached status names this node as the local one. */
@@ -280,6 +295,7 @@ static const struct {
 } handlers[] = {
     {"hello", answer_hello},
     {"version", answer_version},
+    {"permissions", answer_permissions},
     {"status", answer_status},
     {"nodes", answer_nodes},
     {"load", answer_load},

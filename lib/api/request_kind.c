@@ -16,6 +16,7 @@ static const struct mu_request_kind kinds[] = {
      .is_open = true,
      .fields = {{"api", MU_API_NUMBER, false}}},
     {.name = "version", .is_open = true},
+    {.name = "permissions"},
     {.name = "status"},
     {.name = "nodes"},
     {.name = "load"},

@@ -431,30 +431,22 @@ mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
 
 /* ---- What is changed ------------------------------------------------------------ */
 
-static const char *
-element_text(struct mu_arena *arena, const struct mu_doc_element *element)
-{
-    const char *id = mu_doc_get(element, "id");
-
-    return mu_text_make(arena, "%.64s%s%.80s%s", mu_doc_name(element), id ? " \"" : "",
-                        id ? id : "", id ? "\"" : "");
-}
-
 int
 mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *element,
                    const char *what, struct mu_errbuf *err)
 {
+    const char *id = mu_doc_get(element, "id");
     const char *rule = NULL;
 
     if (mu_acl_get(acl, element, &rule) == MU_ACL_WRITE) {
         return 0;
     }
     mu_errbuf_set(err,
-                  "permission denied: user \"%s\" may not %s %s: %s%s; "
+                  "permission denied: user \"%s\" may not %s %.64s%s%.80s%s: %s%s; "
                   "root can grant access with \"muster configure edit "
                   "type:role type:acl_target\"",
-                  acl->user->name, what, element_text(acl->arena, element),
-                  rule ? "restricted by " : "no role permits it",
+                  acl->user->name, what, mu_doc_name(element), id ? " \"" : "", id ? id : "",
+                  id ? "\"" : "", rule ? "restricted by " : "no role permits it",
                   rule ? rule : "");
     return -EACCES;
 }

@@ -39,9 +39,8 @@ attribute_of_timed_set(const struct mu_doc_element *set)
                : NULL;
 }
 
-/* Returns the plain attribute 'name' of 'object', and adds it if it is missing. */
-static const struct mu_doc_element *
-plain_get(struct mu_doc_element *object, const char *tag, const char *name)
+const struct mu_doc_element *
+mu_acl_override_attribute(struct mu_doc_element *object, const char *tag, const char *name)
 {
     struct mu_doc_element *first = NULL;
     struct mu_doc_element *pair;
@@ -83,8 +82,8 @@ timed_sets_strip(struct mu_arena *scratch, const struct mu_doc *cib,
     for (size_t i = 0; i < candidates.count; i++) {
         struct candidate *one = &candidates.items[i];
 
-        one->pair = plain_get(mu_doc_edit(trial, one->pair), mu_doc_name(one->set),
-                              attribute_of_timed_set(one->set));
+        one->pair = mu_acl_override_attribute(mu_doc_edit(trial, one->pair), mu_doc_name(one->set),
+                                              attribute_of_timed_set(one->set));
     }
     acl = mu_acl_make(scratch, cib, trial, user);
     for (size_t i = 0; i < candidates.count; i++) {
@@ -180,7 +179,7 @@ mu_acl_override_may_set(struct mu_arena *scratch, const struct mu_doc *cib,
         const char *uname = mu_doc_is(one, "node") ? mu_doc_get(one, "uname") : NULL;
 
         if (uname && mu_text_casecmp(uname, node) == 0) {
-            pair = plain_get(mu_doc_edit(trial, one), "instance_attributes", name);
+            pair = mu_acl_override_attribute(mu_doc_edit(trial, one), "instance_attributes", name);
         }
     }
     may_set = pair && mu_acl_get(mu_acl_make(scratch, cib, trial, user), pair, NULL) ==

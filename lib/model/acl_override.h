@@ -18,6 +18,11 @@ MU_NODISCARD int mu_acl_override_check(struct mu_arena *scratch,
                                        const struct mu_acl_user *user,
                                        struct mu_errbuf *err);
 
+/* Returns the plain attribute 'name' in the sets called 'tag' of 'object', and adds it if it
+ * is missing. */
+const struct mu_doc_element *mu_acl_override_attribute(struct mu_doc_element *object,
+                                                       const char *tag, const char *name);
+
 /* Tells whether 'name' is standby or maintenance, and 'user' may write that permanent
  * attribute of 'node'. */
 bool mu_acl_override_may_set(struct mu_arena *scratch, const struct mu_doc *cib,

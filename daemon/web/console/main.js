@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Main: logs the user in, and draws the view that the address names. */
 
+import {refreshPermissions} from "./core/access.js";
 import {call, logIn, logOut, session} from "./core/api.js";
 import {closeDialogs, drawDialogs} from "./core/dialog.js";
 import {el, patch} from "./core/dom.js";
@@ -41,7 +42,7 @@ function drawView() {
 
 function draw() {
   if (!state.me || !view) return;
-  if (state.status) state.hello = query("hello", () => call("/api/hello"), {refresh: "revision"}).value ?? null;
+  if (state.status) refreshPermissions();
   patch($("page"), drawFrame(view, state.status && drawView(), leave));
   drawDialogs();
 }

@@ -1,12 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Access: which controls to show. The daemon decides what is allowed; this only predicts it. */
 
-import {state} from "./state.js";
+import {ask} from "./api.js";
+import {query, state} from "./state.js";
 
-/* Returns whether the user may change 'what':
- *   "resource" (with its ID), "node" (with its name), "new-resource", "constraints", "options",
- *   "configuration" (any part of it), "rollback", "fence" (with the node's name), "jobs".
+export const fetchPermissions = () => ask("permissions");
+
+/* Keeps state.permissions current; called for every redraw. Roles are part of the configuration. */
+export function refreshPermissions() {
+  state.permissions = query("permissions", fetchPermissions, {refresh: "revision"}).value ?? state.permissions;
+}
+
+/* Returns whether the user has the permission 'what': a field of the response to "permissions" in
+ * muster-api(7), with "-" for "_". 'name' is a resource or a node; without it, one is enough.
  * False until the permissions are known. */
 export function may(what, name) {
-  return Boolean(what || name) && Boolean(state.hello?.may_change);
+  if (!state.permissions) return false;
+  const granted = state.permissions[what.replaceAll("-", "_")];
+  if (granted === undefined) throw new Error(`unknown permission "${what}"`);
+  if (!Array.isArray(granted)) return granted;
+  /* The instances of a clone share one definition. */
+  return name === undefined || granted.includes(name) || granted.includes(name.replace(/:\d+$/, ""));
 }

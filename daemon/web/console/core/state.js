@@ -8,7 +8,7 @@ import {span} from "./format.js";
 
 const initial = () => ({
   me: null,      /* The user, and the version of the server. */
-  hello: null,   /* The user's permissions; null until they are known. */
+  permissions: null, /* For core/access.js; null until they are known. */
   status: null,  /* Never null while a view is drawn. */
   trouble: null, /* Why the status is stale; null while it is current. */
   changes: 0,    /* Counts the events of the cluster. */

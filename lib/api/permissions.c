@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/permissions.h"
+
+#include "base/index.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "model/acl_override.h"
+#include "model/names.h"
+
+/* Each permission, and the request without which it is of no use. */
+static const struct {
+    const char *key;
+    const char *request;
+} permissions[] = {
+    {"read_all", "revision"},       {"fence_check", "survey"},
+    {"jobs", "job-word"},           {"configuration", "config"},
+    {"rollback", "config"},         {"new_resource", "config"},
+    {"constraints", "config"},      {"options", "config"},
+    {"maintenance", "config"},      {"resource", "config"},
+    {"start", "config"},            {"move", "config"},
+    {"cleanup", "cleanup"},         {"resource_maintenance", "config"},
+    {"node", "config"},             {"standby", "config"},
+    {"node_maintenance", "config"}, {"fence", "fence"},
+};
+
+/* An element that a change would write. */
+struct probe {
+    const char *key;
+    const char *name; /* Of the resource or node; null for the cluster. */
+    const struct mu_doc_element *element;
+    const struct mu_doc_element *created; /* Null, or an element that must be created first. */
+};
+
+struct evaluation {
+    const struct mu_authorize_client *client;
+    struct mu_arena *scratch;
+    struct mu_doc_element *configuration; /* A copy, to which the probes are added. */
+    MU_VEC(struct probe) probes;
+    json_t *granted; /* For each key, the names for which it is granted. */
+    json_t *denied;  /* The keys that are denied at least once. */
+    struct mu_index histories; /* Resources that have one. */
+    struct mu_index guarded;   /* Resources with a history that the client cannot write. */
+};
+
+static bool
+may_send(const struct mu_authorize_client *client, const char *name)
+{
+    json_t *request = json_pack("{s:s, s:s}", "request", name, "name", "fencing");
+    const struct mu_request_kind *kind = NULL;
+    struct mu_errbuf err = {.text = ""};
+    bool is_allowed = mu_request_kind_find(request, &kind, &err) == 0 &&
+                      mu_authorize_request(client, kind, request, &err) == 0 &&
+                      (!kind->is_work || mu_authorize_job_change(client->who, &err) == 0);
+
+    json_decref(request);
+    return is_allowed;
+}
+
+static void
+record(struct evaluation *work, const char *key, const char *name, bool is_granted)
+{
+    if (!json_object_get(work->granted, key)) {
+        (void)json_object_set_new(work->granted, key, json_array());
+    }
+    if (!is_granted) {
+        (void)json_object_set_new(work->denied, key, json_true());
+    } else if (name) {
+        (void)json_array_append_new(json_object_get(work->granted, key), json_string(name));
+    }
+}
+
+static struct probe *
+probe_add(struct evaluation *work, const char *key, const char *name,
+          const struct mu_doc_element *element)
+{
+    struct probe *probe = mu_vec_add(work->scratch, &work->probes);
+
+    *probe = (struct probe){.key = key, .name = name, .element = element};
+    return probe;
+}
+
+static struct mu_doc_element *
+section_get(struct evaluation *work, const char *name)
+{
+    struct mu_doc_element *section = mu_doc_first_named(work->configuration, name);
+
+    return section ? section : mu_doc_add(work->configuration, name);
+}
+
+static enum mu_acl_access
+access_now(const struct evaluation *work, const struct mu_doc_element *element)
+{
+    return mu_acl_get(work->client->view->acl, element, NULL);
+}
+
+static bool
+is_visible(const struct evaluation *work, const char *name)
+{
+    return name && mu_index_find(&work->client->view->visible, name) != MU_INDEX_NONE;
+}
+
+/* Asking mu_authorize_change() would search the whole status once for each resource. */
+static void
+histories_collect(struct evaluation *work, const struct mu_doc_element *status)
+{
+    mu_index_init(&work->histories, work->scratch);
+    mu_index_init(&work->guarded, work->scratch);
+    for (const struct mu_doc_element *one = status; one; one = mu_doc_walk(one, status)) {
+        const char *id = mu_doc_is(one, "lrm_resource") ? mu_doc_get(one, "id") : NULL;
+
+        if (id) {
+            (void)mu_index_add(&work->histories, id, 0);
+        }
+        if (id && access_now(work, one) != MU_ACL_WRITE) {
+            (void)mu_index_add(&work->guarded, id, 0);
+        }
+    }
+}
+
+static void
+resource_probe(struct evaluation *work, struct mu_doc_element *resource, const char *id)
+{
+    struct mu_doc_element *location =
+        mu_doc_add(section_get(work, "constraints"), "rsc_location");
+
+    mu_doc_set(location, "id", mu_text_make(work->scratch, "cli-prefer-%s", id));
+    mu_doc_set(location, "rsc", id);
+    probe_add(work, "move", id, location);
+    probe_add(work, "resource", id, resource);
+    probe_add(work, "start", id,
+              mu_acl_override_attribute(resource, "meta_attributes", "target-role"));
+    probe_add(work, "resource_maintenance", id,
+              mu_acl_override_attribute(resource, "meta_attributes", "maintenance"));
+}
+
+static void
+resources_probe(struct evaluation *work, const struct mu_doc_element *status)
+{
+    struct mu_doc_element *resources = section_get(work, "resources");
+
+    histories_collect(work, status);
+    for (struct mu_doc_element *one = resources; one; one = mu_doc_walk(one, resources)) {
+        const char *id = mu_doc_get(one, "id");
+
+        if (!mu_names_is_among(mu_doc_name(one), "primitive group clone master bundle") ||
+            !is_visible(work, id)) {
+            continue;
+        }
+        resource_probe(work, one, id);
+        record(work, "cleanup", id,
+               mu_index_find(&work->histories, id) == MU_INDEX_NONE
+                   ? access_now(work, status) == MU_ACL_WRITE
+                   : mu_index_find(&work->guarded, id) == MU_INDEX_NONE);
+    }
+    probe_add(work, "new_resource", NULL, mu_doc_add(resources, "primitive"));
+}
+
+static void
+node_probe(struct evaluation *work, struct mu_doc_element *node, bool is_new)
+{
+    const char *name = mu_doc_get(node, "uname");
+    struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = name};
+    struct mu_errbuf err = {.text = ""};
+
+    if (!is_visible(work, name)) {
+        return;
+    }
+    record(work, "fence", name,
+           mu_authorize_change(work->client, NULL, &fence, work->scratch, &err) == 0);
+    probe_add(work, "node", name, node);
+    probe_add(work, "standby", name,
+              mu_acl_override_attribute(node, "instance_attributes", "standby"))
+        ->created = is_new ? node : NULL;
+    probe_add(work, "node_maintenance", name,
+              mu_acl_override_attribute(node, "instance_attributes", "maintenance"))
+        ->created = is_new ? node : NULL;
+}
+
+static void
+nodes_probe(struct evaluation *work, const struct mu_doc_element *status)
+{
+    struct mu_doc_element *nodes = section_get(work, "nodes");
+
+    for (struct mu_doc_element *one = mu_doc_first(nodes); one; one = mu_doc_next(one)) {
+        node_probe(work, one, false);
+    }
+    /* A remote node is in the section only once it has an attribute. */
+    for (const struct mu_doc_element *one = status ? mu_doc_first(status) : NULL; one;
+         one = mu_doc_next(one)) {
+        const char *name = mu_doc_get(one, "uname");
+
+        if (name && !mu_doc_first_with(nodes, "node", "uname", name)) {
+            struct mu_doc_element *node = mu_doc_add(nodes, "node");
+
+            mu_doc_set(node, "id", name);
+            mu_doc_set(node, "uname", name);
+            node_probe(work, node, true);
+        }
+    }
+}
+
+static void
+cluster_probe(struct evaluation *work)
+{
+    struct mu_doc_element *options = section_get(work, "crm_config");
+
+    probe_add(work, "constraints", NULL,
+              mu_doc_add(section_get(work, "constraints"), "rsc_order"));
+    probe_add(work, "options", NULL,
+              mu_acl_override_attribute(options, "cluster_property_set", "no-quorum-policy"));
+    probe_add(work, "maintenance", NULL,
+              mu_acl_override_attribute(options, "cluster_property_set", "maintenance-mode"));
+}
+
+static void
+acls_evaluate(struct evaluation *work)
+{
+    const struct mu_acl_view *view = work->client->view;
+    const struct mu_doc_element *status = mu_doc_first_named(mu_doc_root(view->cib), "status");
+    struct mu_doc *trial = mu_doc_copy(view->cib);
+    struct mu_doc_element *root = mu_doc_edit(trial, mu_doc_root(trial));
+    const struct mu_acl *acl;
+    bool is_any_writable = false;
+
+    if (status) {
+        mu_doc_remove(mu_doc_first_named(root, "status"));
+    }
+    work->configuration = mu_doc_first_named(root, "configuration");
+    resources_probe(work, status);
+    nodes_probe(work, status);
+    cluster_probe(work);
+    acl = mu_acl_make(work->scratch, view->is_reader ? NULL : view->cib, trial, &view->user);
+    for (size_t i = 0; i < work->probes.count; i++) {
+        const struct probe *probe = &work->probes.items[i];
+
+        record(work, probe->key, probe->name,
+               mu_acl_get(acl, probe->element, NULL) == MU_ACL_WRITE &&
+                   (!probe->created || mu_acl_get(acl, probe->created, NULL) == MU_ACL_WRITE));
+    }
+    for (const struct mu_doc_element *one = work->configuration; one;
+         one = mu_doc_walk(one, work->configuration)) {
+        if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE) {
+            is_any_writable = true;
+        } else {
+            record(work, "rollback", NULL, false);
+        }
+    }
+    record(work, "configuration", NULL, is_any_writable);
+    record(work, "rollback", NULL, view->is_open);
+    mu_doc_free(trial);
+}
+
+static json_t *
+value_make(const struct evaluation *work, const char *key, const char *request)
+{
+    json_t *names = json_object_get(work->granted, key);
+
+    if (!may_send(work->client, request)) {
+        return json_false();
+    }
+    if (json_object_get(work->denied, key)) {
+        return json_array_size(names) > 0 ? json_incref(names) : json_false();
+    }
+    /* Without an object to judge by, only an unrestricted client gets a change. */
+    return json_boolean(names || !work->client->view ||
+                        !mu_names_is_among(request, "config cleanup fence"));
+}
+
+json_t *
+mu_permissions_list(const struct mu_authorize_client *client, struct mu_arena *scratch)
+{
+    struct evaluation work = {
+        .client = client, .scratch = scratch, .granted = json_object(), .denied = json_object()};
+    json_t *result = work.granted && work.denied ? json_object() : NULL;
+
+    if (result && client->view && client->view->cib && may_send(client, "config")) {
+        acls_evaluate(&work);
+    }
+    for (size_t i = 0; result && i < sizeof(permissions) / sizeof(permissions[0]); i++) {
+        (void)json_object_set_new(result, permissions[i].key,
+                                  value_make(&work, permissions[i].key, permissions[i].request));
+    }
+    json_decref(work.granted);
+    json_decref(work.denied);
+    return result;
+}
