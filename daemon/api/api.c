@@ -126,6 +126,34 @@ admit(struct mu_api *api, const struct mu_api_call *call,
     return mu_authorize_request(&client, kind, call->request, err);
 }
 
+/* Decides whether the client may make a change, without making it. */
+static void
+answer_authorize(struct mu_api *api, const struct mu_api_call *call)
+{
+    json_t *request = json_object_get(call->request, "change");
+    struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
+    struct mu_request change = {.client = call->client};
+    const struct mu_request_kind *kind = NULL;
+    struct mu_errbuf err = {.text = ""};
+    int rc = mu_request_kind_find(request, &kind, &err);
+
+    if (api->host.trouble(api->host.context)) {
+        mu_api_respond_not_ready(api, call->client);
+        return;
+    }
+    rc = rc < 0 ? rc : mu_authorize_request(&client, kind, request, &err);
+    rc = rc < 0 ? rc : mu_request_kind_check(kind, request, &err);
+    if (rc == 0 && !mu_api_answer_find(kind) && kind->is_change) {
+        rc = mu_request_read(request, call->credentials->user, &change, &api->scratch, &err);
+        rc = rc < 0 ? rc : mu_authorize_change(&client, request, &change, &api->scratch, &err);
+    }
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+    } else {
+        mu_api_access_tell(api, call->client, json_pack("{s:s}", "text", "permitted"));
+    }
+}
+
 static void
 answer_request(struct mu_api *api, const struct mu_api_call *call)
 {
@@ -141,7 +169,7 @@ answer_request(struct mu_api *api, const struct mu_api_call *call)
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;
     }
-    handler = mu_api_answer_find(kind);
+    handler = strcmp(kind->name, "authorize") == 0 ? answer_authorize : mu_api_answer_find(kind);
     mu_assert(handler || kind->is_change);
     (handler ? handler : answer_wish)(api, call);
 }

@@ -34,6 +34,7 @@ static const struct mu_request_kind kinds[] = {
      .is_whole = true,
      .fields = {REQUIRED("revision")}},
     {.name = "state", .is_whole = true, .is_raw = true},
+    {.name = "authorize", .fields = {{"change", MU_API_OBJECT, true}}},
     {.name = "config",
      .is_change = true,
      .fields = {REQUIRED("xml"), TEXT("base"), {"head", MU_API_NUMBER, false},
