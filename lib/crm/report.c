@@ -94,6 +94,14 @@ mu_report_info(struct mu_report *report, const char *object, const char *format,
     message->object = object ? mu_arena_strdup(report->arena, object) : NULL;
 }
 
+void
+mu_report_set_name(struct mu_report *report, size_t first, const char *name)
+{
+    for (size_t i = first; i < report->count; i++) {
+        report->items[i].name = mu_arena_strdup(report->arena, name);
+    }
+}
+
 /* Returns the number of the first character that is no ASCII, or 0: some look
  * like a letter that is. */
 static uint32_t

@@ -43,6 +43,7 @@ struct mu_report_message {
     unsigned column;     /* From 1; 0 when it belongs to no line. */
     unsigned width;      /* Characters to mark; 0 when there are none. */
     const char *object;  /* Id of the object it is about, or null. */
+    const char *name;    /* The parameter or attribute it is about, or null. */
     const char *text;    /* A sentence without full stop. */
     const char *nearest; /* What was probably meant, or null. */
 };
@@ -74,6 +75,9 @@ void mu_report_warning(struct mu_report *report, const struct mu_word *word,
 MU_PRINTF(3, 4)
 void mu_report_info(struct mu_report *report, const char *object,
                     const char *format, ...);
+
+/* Sets the parameter or attribute that the messages from index 'first' on are about. */
+void mu_report_set_name(struct mu_report *report, size_t first, const char *name);
 
 /* Proposes for the newest message that one of 'candidates' which looks most
  * like 'word'; nothing when none is near. */

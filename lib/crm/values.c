@@ -105,8 +105,8 @@ type_text(const struct mu_option *option, struct mu_arena *arena)
 }
 
 static int
-value_check(struct mu_report *report, const struct mu_option *option,
-            const char *name, const char *value, const struct mu_word *word)
+value_validate(struct mu_report *report, const struct mu_option *option,
+               const char *name, const char *value, const struct mu_word *word)
 {
     const char *fault = option->scope == MU_SCOPE_CLUSTER
                             ? mu_lease_judge_property(report->arena, name, value)
@@ -126,6 +126,17 @@ value_check(struct mu_report *report, const struct mu_option *option,
                            name, type_text(option, report->arena));
 }
 
+static int
+value_check(struct mu_report *report, const struct mu_option *option,
+            const char *name, const char *value, const struct mu_word *word)
+{
+    size_t first = report->count;
+    int result = value_validate(report, option, name, value, word);
+
+    mu_report_set_name(report, first, name);
+    return result;
+}
+
 int
 mu_values_check_one(struct mu_report *report, enum mu_option_scope scope,
                     const char *name, const char *value,
@@ -138,9 +149,12 @@ mu_values_check_one(struct mu_report *report, enum mu_option_scope scope,
         return option ? value_check(report, option, name, value, word) : 0;
     }
     fault = mu_device_judge(report->arena, name, value);
-    return fault ? mu_report_error(report, MU_REPORT_REASON_VALUE, word,
-                                   "%s=%.80s %s", name, value, fault)
-                 : 0;
+    if (!fault) {
+        return 0;
+    }
+    (void)mu_report_error(report, MU_REPORT_REASON_VALUE, word, "%s=%.80s %s", name, value, fault);
+    mu_report_set_name(report, report->count - 1, name);
+    return -EBADMSG;
 }
 
 int

@@ -149,6 +149,8 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
         if (one->severity == MU_REPORT_ERROR) {
             verify->is_wrong |=
                 mu_report_error(verify->report, one->reason, NULL, "%s", one->text) < 0;
+            verify->report->items[verify->report->count - 1].object =
+                mu_arena_strdup(verify->report->arena, one->object);
         } else {
             mu_report_warning(verify->report, NULL, one->object, "%s", one->text);
         }
@@ -469,6 +471,7 @@ unknown_option(struct verify *verify, const char *id,
     mu_report_warning(verify->report, NULL, id,
                       "%s: unknown option \"%.80s\"%s", verify->subject, name,
                       mu_report_hint(verify->report, nearest));
+    mu_report_set_name(verify->report, verify->report->count - 1, name);
 }
 
 static void
@@ -648,6 +651,7 @@ unknown_parameter(struct verify *verify, const struct mu_verify_agent *agent,
                         "resource \"%.80s\": the agent has no parameter "
                         "\"%.80s\"%s",
                         id, name, mu_report_hint(verify->report, nearest)) < 0;
+    mu_report_set_name(verify->report, verify->report->count - 1, name);
 }
 
 /* An action that a fence agent is to be asked for in the place of another one
@@ -694,6 +698,7 @@ parameters_check(struct verify *verify, const struct mu_doc_element *primitive,
                                 "resource \"%.80s\": required parameter "
                                 "\"%.80s\" is missing",
                                 id, parameter->name) < 0;
+            mu_report_set_name(verify->report, verify->report->count - 1, parameter->name);
         }
     }
     for (const struct mu_doc_element *set = mu_doc_first(primitive); set;
@@ -1242,6 +1247,7 @@ static void
 object_check(struct verify *verify, struct mu_doc_element *object)
 {
     enum mu_kind kind = mu_kinds_of(object);
+    size_t first = verify->report->count;
 
     verify->subject = subject_make(&verify->arena, kind, object);
     verify->is_wrong |= mu_refs_check(&verify->workspace, object) < 0;
@@ -1271,6 +1277,13 @@ object_check(struct verify *verify, struct mu_doc_element *object)
                    kind == MU_KIND_PROPERTY      ? MU_SCOPE_CLUSTER
                    : kind == MU_KIND_OP_DEFAULTS ? MU_SCOPE_OPERATION
                                                  : MU_SCOPE_RESOURCE);
+    }
+    for (size_t i = first; i < verify->report->count; i++) {
+        struct mu_report_message *one = &verify->report->items[i];
+
+        if (!one->object) {
+            one->object = mu_arena_strdup(verify->report->arena, mu_kinds_name_of(object));
+        }
     }
 }
 

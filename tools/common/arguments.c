@@ -27,6 +27,8 @@ const struct mu_tool_option mu_arguments_common[] = {
     FLAG("--wait", "-w", is_waiting, "wait until the cluster is idle"),
     VALUE("--message", "-m", TEXT, "TEXT", message,
           "record a reason for the change"),
+    {"--if-revision", NULL, MU_ARGUMENT_TEXT, "REV",
+     "change nothing unless the revision is still REV", 0},
     {"--timeout", NULL, MU_ARGUMENT_DURATION, "TIME", "maximum time to wait",
      0},
     FLAG("--full", "-v", is_full, "show all details"),

@@ -10,12 +10,15 @@
 #include "base/overlap.h"
 #include "model/acl_partial.h"
 #include "model/config.h"
+#include "tools/common/arguments.h"
 #include "tools/common/cib_facts.h"
 #include "tools/common/cib_file.h"
 #include "tools/common/client.h"
+#include "tools/common/diagnostic.h"
 #include "tools/common/draft.h"
 #include "tools/common/field.h"
 #include "tools/common/no_primary.h"
+#include "tools/common/precondition.h"
 #include "tools/common/preview.h"
 #include "tools/common/validate.h"
 
@@ -328,6 +331,9 @@ validate(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
     }
     mu_doc_free(before);
     mu_arena_done(&arena);
+    if (error && tool->is_json) {
+        mu_validate_diagnose(tool, doc, err.text);
+    }
     return error ? mu_tool_fail_errbuf(tool, thing, &err) : MU_TOOL_OK;
 }
 
@@ -563,17 +569,40 @@ change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_
     return mu_client_ask_on(edit->tool, ipc, request, COMMIT_MS, answer);
 }
 
+static struct mu_span
+configuration_write(const struct mu_cib_edit *edit)
+{
+    const struct mu_doc_element *root = mu_doc_root(edit->doc);
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &edit->tool->arena);
+    mu_doc_write_pretty(
+        mu_doc_is(root, "configuration") ? root : mu_doc_first_named(root, "configuration"), 1,
+        &text);
+    return span_of(text.data, text.length);
+}
+
+static int
+preview(const struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    const char *refusal = NULL;
+    int code = MU_TOOL_OK;
+
+    /* "plan" previews a file for every user, and is not an attempt to change anything. */
+    if (!tool->file && edit->base && mu_arguments_has(tool, "--dry-run") &&
+        !mu_client_authorize(tool, request_make(edit, configuration_write(edit), true), &refusal) &&
+        refusal) {
+        code = mu_diagnostic_refuse(tool, refusal, false);
+    }
+    return code ? code : mu_preview_show(edit);
+}
+
 static int
 commit_cluster(struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
-    const struct mu_doc_element *root = mu_doc_root(edit->doc);
-    const struct mu_doc_element *configuration =
-        mu_doc_is(root, "configuration")
-            ? root
-            : mu_doc_first_named(root, "configuration");
     struct mu_client_answer answer;
-    struct mu_text_buffer text;
     struct mu_connection *ipc;
     struct mu_span whole;
     int code = mu_client_open(tool, &ipc);
@@ -581,9 +610,7 @@ commit_cluster(struct mu_cib_edit *edit)
     if (code) {
         return code;
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_doc_write_pretty(configuration, 1, &text);
-    whole = span_of(text.data, text.length);
+    whole = configuration_write(edit);
     code = change_ask(edit, ipc, whole, edit->in_force.size == 0, &answer);
     if (code == MU_TOOL_FAILED && answer.error == -EBADMSG && edit->in_force.size > 0) {
         code = change_ask(edit, ipc, whole, true, &answer); /* It sees another text. */
@@ -614,10 +641,11 @@ int
 mu_cib_edit_commit(struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
-    int code;
+    int code = mu_precondition_check(edit);
 
-    code = is_restore(edit) ? MU_TOOL_OK
-                            : mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
+    if (!code && !is_restore(edit)) {
+        code = mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
+    }
     if (code) {
         return code;
     }
@@ -626,6 +654,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     }
     mu_cib_facts_remove(edit);
     if (!mu_cib_edit_has_changed(edit)) {
+        mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
         mu_tool_say(tool, "nothing to change");
         return MU_TOOL_OK;
     }
@@ -642,12 +671,16 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     }
     /* Later statements build on this one, so only their commit is previewed. */
     if (tool->is_dry_run && !(tool->draft && tool->is_dry_script)) {
-        return mu_preview_show(edit);
+        return preview(edit);
     }
     if (tool->draft) {
         return commit_draft(edit);
     }
-    return tool->file ? commit_file(edit) : commit_cluster(edit);
+    code = tool->file ? commit_file(edit) : commit_cluster(edit);
+    if (!code) {
+        mu_precondition_release(tool);
+    }
+    return code;
 }
 
 /* Compares meaning, not spelling: canonical forms of the configuration. */

@@ -175,23 +175,46 @@ mu_client_try_status(void)
     return mu_client_try("status");
 }
 
-json_t *
-mu_client_try(const char *name)
+/* Takes the reference to 'request'. Returns the whole response, or null. */
+static json_t *
+exchange(json_t *request)
 {
-    json_t *request = json_pack("{s:s}", "request", name);
     struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
     json_t *answer = NULL;
-    json_t *result = NULL;
 
-    if (mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err) == 0 &&
-        mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err) == 0) {
-        result = json_incref(json_object_get(answer, "result"));
+    if (mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err) < 0 ||
+        mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err) < 0) {
+        answer = NULL;
     }
     mu_connection_close(ipc);
-    json_decref(answer);
     json_decref(request);
+    return answer;
+}
+
+json_t *
+mu_client_try(const char *name)
+{
+    json_t *answer = exchange(json_pack("{s:s}", "request", name));
+    json_t *result = json_incref(json_object_get(answer, "result"));
+
+    json_decref(answer);
     return result;
+}
+
+bool
+mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refusal)
+{
+    json_t *answer = exchange(json_pack("{s:s, s:o}", "request", "authorize", "change", change));
+    const json_t *error = json_object_get(answer, "error");
+    json_int_t code = json_integer_value(json_object_get(error, "code"));
+    bool is_permitted = json_object_get(answer, "result") != NULL;
+
+    *ret_refusal = code == -EACCES || code == -EPERM
+                       ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
+                       : NULL;
+    json_decref(answer);
+    return is_permitted;
 }
 
 /* The status lists the instances of a clone as "ID:NUMBER". */

@@ -67,4 +67,8 @@ MU_NODISCARD int mu_client_settle(struct mu_tool *tool);
  * tells whether it came to that. Returns an exit code. */
 MU_NODISCARD int mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle);
 
+/* Asks whether the user may send the request 'change', whose reference is taken. If not,
+ * '*ret_refusal' is the reason, or null if the daemon cannot tell. Prints nothing. */
+bool mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refusal);
+
 #endif /* MU_TOOLS_COMMON_CLIENT_H */

@@ -33,6 +33,49 @@ tell_place(const char *text, const struct mu_report_message *message)
 }
 
 void
+mu_diagnostic_annotate(const struct mu_tool *tool, json_t *fields)
+{
+    (void)mu_tool_answer(tool, json_pack("{s:o}", MU_DIAGNOSTIC_ANNOTATION,
+                                         fields ? fields : json_object()));
+}
+
+static json_t *
+position_build(unsigned number)
+{
+    return number > 0 ? json_integer(number) : json_null();
+}
+
+void
+mu_diagnostic_add(const struct mu_tool *tool, const struct mu_report_message *message)
+{
+    static const char *const severities[] = {
+        [MU_REPORT_INFO] = "info", [MU_REPORT_WARNING] = "warning", [MU_REPORT_ERROR] = "error"};
+
+    mu_diagnostic_annotate(
+        tool, json_pack("{s:[{s:s, s:s, s:o, s:o, s:o, s:s?, s:s?, s:s?}]}", "diagnostics",
+                        "severity", severities[message->severity], "text", message->text,
+                        "line", position_build(message->line),
+                        "column", position_build(message->column),
+                        "width", position_build(message->width), "object", message->object,
+                        "name", message->name, "suggestion", message->nearest));
+}
+
+int
+mu_diagnostic_refuse(const struct mu_tool *tool, const char *text, bool is_forcible)
+{
+    mu_diagnostic_annotate(tool,
+                           json_pack("{s:[{s:s, s:b}]}", "refusals", "text", text, "forcible",
+                                     is_forcible));
+    if (!tool->is_dry_run) {
+        return mu_tool_fail(tool, "%s", text);
+    }
+    if (!tool->is_json) {
+        mu_tool_warn(tool, "the change would be refused: %s", text);
+    }
+    return MU_TOOL_OK;
+}
+
+void
 mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
                      const struct mu_report *report, bool is_failed)
 {
@@ -45,6 +88,7 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
         if (one->severity == MU_REPORT_ERROR && ++errors > MU_REPORT_TOLD_MAX) {
             continue;
         }
+        mu_diagnostic_add(tool, one);
         if (thing && one->line > 0) {
             mu_text_format(place, sizeof(place),
                            "%s: line %u, column %u: ", thing, one->line,

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_DIAGNOSTIC_H
 #define MU_TOOLS_COMMON_DIAGNOSTIC_H
 
-/* Diagnostic: prints the errors and warnings of the crm language. */
+/* Diagnostic: prints the errors and warnings about a change, also as JSON. */
 
 #include "crm/report.h"
 #include "tools/common/tool.h"
@@ -11,5 +11,19 @@
  * for a typed statement; 'text' is shown with a caret on terminals. */
 void mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
                           const struct mu_report *report, bool is_failed);
+
+#define MU_DIAGNOSTIC_ANNOTATION "muster-annotation"
+
+/* With --format json, adds the fields of 'fields' to the result of the command; see
+ * muster/json_result.h. Takes the reference. */
+void mu_diagnostic_annotate(const struct mu_tool *tool, json_t *fields);
+
+/* Adds 'message' to the field "diagnostics" of the result. */
+void mu_diagnostic_add(const struct mu_tool *tool, const struct mu_report_message *message);
+
+/* Reports why a change is refused, and returns MU_TOOL_FAILED. A dry run only warns and returns
+ * MU_TOOL_OK, so that it still shows the effects. 'is_forcible': --force overrides the refusal. */
+MU_NODISCARD int mu_diagnostic_refuse(const struct mu_tool *tool, const char *text,
+                                      bool is_forcible);
 
 #endif /* MU_TOOLS_COMMON_DIAGNOSTIC_H */

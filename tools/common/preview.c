@@ -482,6 +482,12 @@ write_actions(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
     mu_table_write(&table, text);
 }
 
+static bool
+stays_stopped(const struct mu_plan_placement *one)
+{
+    return one->role <= MU_ROLE_STOPPED && one->reason && !one->is_removed;
+}
+
 /* What stays stopped, and the warnings. */
 static void
 write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
@@ -492,7 +498,7 @@ write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
     for (uint32_t i = 0; i < plan->after_count; i++) {
         const struct mu_plan_placement *one = &plan->after[i];
 
-        if (one->role <= MU_ROLE_STOPPED && one->reason && !one->is_removed) {
+        if (stays_stopped(one)) {
             const char *reason = one->reason;
 
             mu_text_buffer_add(text, "%s stays stopped: %s\n",
@@ -575,6 +581,93 @@ has_news(const struct mu_tool *tool, const struct mu_plan *plan)
     return false;
 }
 
+static const char *
+node_name(const struct mu_snapshot *snapshot, uint32_t node)
+{
+    return node == MU_PLAN_NONE ? NULL : snapshot->status->nodes[node].name;
+}
+
+static json_t *
+downtime_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              const struct mu_plan *plan, const struct mu_downtime *one)
+{
+    static const char *const kinds[] = {
+        [MU_DOWNTIME_BEGINS] = "begins",
+        [MU_DOWNTIME_PAUSES] = "pauses",
+        [MU_DOWNTIME_ENDS] = "ends",
+        [MU_DOWNTIME_MIGRATES] = "migrates",
+    };
+
+    return json_pack(
+        "{s:s, s:b, s:s, s:s?, s:s?, s:I, s:o, s:b, s:s}", "service", one->service, "promotion",
+        one->is_promotion, "kind", kinds[one->kind], "from", node_name(snapshot, one->from), "to",
+        node_name(snapshot, one->to), "begin_ms", (json_int_t)one->begin_ms, "end_ms",
+        one->end_ms == INT64_MAX ? json_null() : json_integer((json_int_t)one->end_ms), "measured",
+        one->unmeasured == MU_PLAN_NONE, "text", mu_downtime_text(arena, snapshot, plan, one));
+}
+
+static json_t *
+downtimes_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+               const struct mu_plan *plan)
+{
+    const struct mu_downtimes *downtimes = mu_downtime_make(arena, snapshot, plan);
+    json_t *services = json_array();
+
+    for (uint32_t i = 0; i < downtimes->count; i++) {
+        (void)json_array_append_new(services,
+                                    downtime_json(arena, snapshot, plan, &downtimes->items[i]));
+    }
+    return services;
+}
+
+/* Returns the index of the item that brings back what 'down' ends, or the count. */
+static uint32_t
+find_return(const struct mu_downtimes *later, const struct mu_downtime *down)
+{
+    uint32_t i = down->kind == MU_DOWNTIME_ENDS ? 0 : later->count;
+
+    while (i < later->count && (later->items[i].kind != MU_DOWNTIME_BEGINS ||
+                                later->items[i].is_promotion != down->is_promotion ||
+                                strcmp(later->items[i].service, down->service) != 0)) {
+        i++;
+    }
+    return i;
+}
+
+/* Returns the effect of two plans, of which the second starts when the first is complete. */
+static json_t *
+downtimes_join_json(struct mu_arena *arena, const struct mu_snapshot *const snapshots[2],
+                    const struct mu_plan *const plans[2])
+{
+    const struct mu_downtimes *first = mu_downtime_make(arena, snapshots[0], plans[0]);
+    const struct mu_downtimes *second = mu_downtime_make(arena, snapshots[1], plans[1]);
+    bool *is_joined = mu_arena_new(arena, bool, second->count + 1);
+    json_t *services = json_array();
+
+    for (uint32_t i = 0; i < first->count; i++) {
+        struct mu_downtime one = first->items[i];
+        uint32_t at = find_return(second, &one);
+        bool is_second = at < second->count && second->items[at].unmeasured != MU_PLAN_NONE;
+
+        if (at < second->count) {
+            is_joined[at] = true;
+            one.kind = MU_DOWNTIME_PAUSES;
+            one.to = second->items[at].to;
+            one.end_ms = first->whole_ms + second->items[at].end_ms;
+            one.unmeasured = is_second ? second->items[at].unmeasured : first->unmeasured;
+        }
+        (void)json_array_append_new(services,
+                                    downtime_json(arena, snapshots[0], plans[is_second], &one));
+    }
+    for (uint32_t i = 0; i < second->count; i++) {
+        if (!is_joined[i]) {
+            (void)json_array_append_new(
+                services, downtime_json(arena, snapshots[1], plans[1], &second->items[i]));
+        }
+    }
+    return services;
+}
+
 /* Adds 'plan', and the plan that follows when the cluster reverts the change or has connected
  * remote nodes, to 'answer' or, if that is null, to 'text'. */
 static void
@@ -602,6 +695,11 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
         if (next) {
             (void)json_object_set_new(answer, "next_plan",
                                       mu_preview_plan_json(arena, later, next));
+            (void)json_object_set_new(
+                answer, "services",
+                downtimes_join_json(arena, (const struct mu_snapshot *[]){snapshot, later},
+                                    (const struct mu_plan *[]){plan, next}));
+            (void)json_object_set_new(answer, "reverts", json_boolean(edit->reverts_to));
         }
     } else if (next) {
         write_actions(edit->tool, snapshot, plan, "", &own);
@@ -655,7 +753,9 @@ mu_preview_show(const struct mu_cib_edit *edit)
         return code;
     }
     if (tool->is_json) {
-        answer = json_pack("{s:s}", "difference", text.data ? text.data : "");
+        answer = json_pack("{s:s, s:s*, s:o*}", "difference", text.data ? text.data : "",
+                           "revision", edit->base, "partial",
+                           tool->is_partial ? json_true() : NULL);
     } else if (!text.data) {
         mu_text_buffer_add(&text, "the configuration would not change\n");
     }
@@ -690,44 +790,30 @@ mu_preview_show(const struct mu_cib_edit *edit)
     return MU_TOOL_OK;
 }
 
-static const char *
-node_name(const struct mu_snapshot *snapshot, uint32_t node)
+static bool
+is_routine(const struct mu_action *action)
 {
-    return node == MU_PLAN_NONE ? NULL : snapshot->status->nodes[node].name;
+    return action->kind == MU_ACTION_PSEUDO || action->task == MU_TASK_MONITOR ||
+           action->task == MU_TASK_NOTIFY || action->task == MU_TASK_CANCEL ||
+           action->task == MU_TASK_DELETE;
 }
 
 static json_t *
-downtimes_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-               const struct mu_plan *plan)
+stopped_json(const struct mu_plan *plan)
 {
-    static const char *const kinds[] = {
-        [MU_DOWNTIME_BEGINS] = "begins",
-        [MU_DOWNTIME_PAUSES] = "pauses",
-        [MU_DOWNTIME_ENDS] = "ends",
-        [MU_DOWNTIME_MIGRATES] = "migrates",
-    };
-    const struct mu_downtimes *downtimes =
-        mu_downtime_make(arena, snapshot, plan);
-    json_t *services = json_array();
+    json_t *stopped = json_array();
 
-    for (uint32_t i = 0; i < downtimes->count; i++) {
-        const struct mu_downtime *one = &downtimes->items[i];
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        const struct mu_plan_placement *one = &plan->after[i];
 
-        (void)json_array_append_new(
-            services,
-            json_pack("{s:s, s:b, s:s, s:s?, s:s?, s:I, s:o, s:b, s:s}",
-                      "service", one->service, "promotion",
-                      one->is_promotion ? 1 : 0, "kind", kinds[one->kind],
-                      "from", node_name(snapshot, one->from), "to",
-                      node_name(snapshot, one->to), "begin_ms",
-                      (json_int_t)one->begin_ms, "end_ms",
-                      one->end_ms == INT64_MAX
-                          ? json_null()
-                          : json_integer((json_int_t)one->end_ms),
-                      "measured", one->unmeasured == MU_PLAN_NONE ? 1 : 0,
-                      "text", mu_downtime_text(arena, snapshot, plan, one)));
+        if (stays_stopped(one)) {
+            (void)json_array_append_new(
+                stopped, json_pack("{s:s, s:s}", "resource",
+                                   one->instance ? one->instance : one->resource, "reason",
+                                   one->reason));
+        }
     }
-    return services;
+    return stopped;
 }
 
 json_t *
@@ -745,6 +831,7 @@ mu_preview_plan_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         /* These are for those who watch a plan. */
         (void)json_object_del(one, "kind");
         (void)json_object_del(one, "in_flight");
+        (void)json_object_set_new(one, "routine", json_boolean(is_routine(&plan->actions[at])));
     }
     for (uint32_t i = 0; i < plan->warnings_count; i++) {
         (void)json_array_append_new(warnings, json_string(plan->warnings[i]));
@@ -752,20 +839,14 @@ mu_preview_plan_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     if (restless) {
         (void)json_array_append_new(warnings, json_string(restless));
     }
-    return json_pack("{s:o, s:o, s:o}", "actions", actions, "services",
+    return json_pack("{s:o, s:o, s:o, s:o}", "actions", actions, "services",
                      downtimes_json(arena, snapshot, plan), "warnings",
-                     warnings);
+                     warnings, "stopped", stopped_json(plan));
 }
 
 bool
 mu_preview_is_of_interest(const struct mu_tool *tool,
                           const struct mu_action *action)
 {
-    if (action->kind == MU_ACTION_PSEUDO) {
-        return false;
-    }
-    return tool->is_full ||
-           (action->task != MU_TASK_MONITOR && action->task != MU_TASK_NOTIFY &&
-            action->task != MU_TASK_CANCEL &&
-            action->task != MU_TASK_DELETE);
+    return action->kind != MU_ACTION_PSEUDO && (tool->is_full || !is_routine(action));
 }

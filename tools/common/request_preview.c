@@ -8,10 +8,14 @@
 #include "explain/annotate.h"
 #include "model/failcount.h"
 #include "replica/state_dump.h"
+#include "tools/common/client.h"
+#include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
 #include "tools/common/snapshot.h"
+
+#define ASSUMPTION "probes confirm the last known state"
 
 /* Both are sorted by name. */
 static void
@@ -246,6 +250,17 @@ mu_request_preview_try(struct mu_tool *tool, const json_t *request,
                                 ret_refusal);
 }
 
+/* For a user who may make the change, but not read the state on which it is tried. */
+static int
+show_unknown(const struct mu_tool *tool)
+{
+    if (!mu_tool_answer(tool, json_pack("{s:s, s:n, s:b}", "difference", "", "plan",
+                                        "status_hidden", true))) {
+        mu_output_line("the effect on the cluster is unknown: your roles hide part of its state");
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_request_preview_show(struct mu_tool *tool, const json_t *request)
 {
@@ -256,8 +271,16 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     struct mu_text_buffer text;
     const char *refusal = NULL;
     uint32_t coordinator;
-    int code = mu_snapshot_get_state(tool, &state, &coordinator);
+    bool is_permitted = mu_client_authorize(tool, json_deep_copy(request), &refusal);
+    const char *hidden = NULL;
+    int code;
 
+    if (!mu_client_authorize(tool, json_pack("{s:s}", "request", "state"), &hidden) && hidden &&
+        (is_permitted || refusal)) {
+        return refusal ? mu_tool_fail(tool, "%s", refusal) : show_unknown(tool);
+    }
+    code = refusal ? mu_diagnostic_refuse(tool, refusal, false) : MU_TOOL_OK;
+    code = code ? code : mu_snapshot_get_state(tool, &state, &coordinator);
     if (code) {
         return code;
     }
@@ -271,8 +294,11 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     if (mu_field_is(request, "request", "cleanup") ||
         mu_field_is(request, "request", "refresh")) {
         after = probed(arena, before->status, after);
+        if (text.data) {
+            mu_diagnostic_annotate(tool, json_pack("{s:s}", "assumption", ASSUMPTION));
+        }
         if (text.data && !tool->is_json) {
-            mu_text_buffer_add(&text, "if probes confirm the last known state, ");
+            mu_text_buffer_add(&text, "if " ASSUMPTION ", ");
         }
     }
     show(tool, after, &text);

@@ -10,6 +10,7 @@
 #include "sys/nss.h"
 #include "sys/zone.h"
 #include "tools/common/agents.h"
+#include "tools/common/diagnostic.h"
 
 enum { WARNINGS_COUNT_MAX = 20 };
 
@@ -127,10 +128,32 @@ warn_new(struct mu_tool *tool, struct mu_validate_options options,
     for (size_t i = 0; i < new.count; i++) {
         if (mu_index_add(&known, new.items[i].text, 0) &&
             ++count <= WARNINGS_COUNT_MAX) {
+            mu_diagnostic_add(tool, &new.items[i]);
             mu_tool_warn(tool, "%s", new.items[i].text);
         }
     }
     warn_more(tool, count);
+}
+
+void
+mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const char *text)
+{
+    struct mu_report report;
+    size_t count = 0;
+
+    mu_report_init(&report, &tool->arena);
+    if (mu_verify_config(doc, &(struct mu_verify_options){0}, &report) < 0) {
+        for (size_t i = 0; i < report.count && count < MU_REPORT_TOLD_MAX; i++) {
+            if (report.items[i].severity == MU_REPORT_ERROR) {
+                mu_diagnostic_add(tool, &report.items[i]);
+                count++;
+            }
+        }
+    }
+    if (count == 0) {
+        mu_diagnostic_add(tool,
+                          &(struct mu_report_message){.severity = MU_REPORT_ERROR, .text = text});
+    }
 }
 
 enum mu_verify_roles

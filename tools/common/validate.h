@@ -45,6 +45,9 @@ void mu_validate_warn_new(struct mu_tool *tool, const char *name,
                           const struct mu_doc *before,
                           const struct mu_doc *after);
 
+/* Adds to the JSON result why 'doc' was refused: the errors with their objects, or else 'text'. */
+void mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const char *text);
+
 /* Returns what a change checks: in a shell, roles are checked at the commit. */
 enum mu_verify_roles mu_validate_roles(const struct mu_tool *tool);
 

@@ -24,7 +24,6 @@ struct apply {
     const char *path;
     const char *text;
     size_t size;
-    const char *revision; /* Refuse unless this is current; or null. */
     bool is_waiting;
 };
 
@@ -59,7 +58,6 @@ read_words(struct apply *apply, int argc, char **argv)
         return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[1]);
     }
     apply->path = argv[0];
-    apply->revision = mu_arguments_text(tool, "--if-revision");
     apply->is_waiting = !mu_arguments_has(tool, "--no-wait");
     if (!apply->path) {
         return mu_tool_usage(tool, "missing argument: FILE; use - for standard "
@@ -82,37 +80,6 @@ put(struct mu_cib_edit *edit, void *context)
 
     return mu_muster_configure_put(edit, apply->path, apply->text, apply->size,
                                    "apply");
-}
-
-/* Revisions are given as "0.12" or, as status shows them, with a third number
- * that does not count configurations. */
-static bool
-is_at(const char *revision, const char *base)
-{
-    size_t size = strlen(base);
-
-    return strncmp(revision, base, size) == 0 &&
-           (revision[size] == '\0' || revision[size] == '.');
-}
-
-/* As put(), unless the file or shadow copy is at another revision than --if-revision. */
-static int
-put_in_file(struct mu_cib_edit *edit, void *context)
-{
-    const struct apply *apply = context;
-    const char *admin_epoch = mu_doc_get(mu_doc_root(edit->doc), "admin_epoch");
-    const char *epoch = mu_doc_get(mu_doc_root(edit->doc), "epoch");
-    const char *current = mu_text_make(&apply->tool->arena, "%s.%s",
-                                       admin_epoch ? admin_epoch : "0", epoch ? epoch : "0");
-
-    if (apply->revision && !is_at(apply->revision, current)) {
-        (void)mu_tool_fail(apply->tool,
-                           "cannot apply \"%s\": the configuration is at revision %s, not "
-                           "%s; review the change with \"muster plan\"",
-                           apply->path, current, apply->revision);
-        return MU_TOOL_MOVED;
-    }
-    return put(edit, context);
 }
 
 /* Notes what the plan for the new configuration holds. */
@@ -201,10 +168,6 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
     json_t *notes;
     int code;
 
-    if (apply->revision && edit->base && !is_at(apply->revision, edit->base)) {
-        edit->was_refused = true;
-        return MU_TOOL_MOVED;
-    }
     code = put(edit, apply);
     if (!code && !tool->is_dry_run && mu_cib_edit_has_changed(edit)) {
         code = foresee(apply, edit, report);
@@ -420,11 +383,8 @@ apply_cluster(struct apply *apply)
         }
         code = apply_once(apply, &edit, &report);
         mu_cib_edit_close(&edit);
-        if (edit.was_refused && !apply->revision) {
-            continue; /* It is planned anew on what is there now. */
-        }
         if (edit.was_refused) {
-            return mu_muster_revisions_moved(tool, apply->revision);
+            continue; /* It is planned anew on what is there now. */
         }
         if (code || !report.revision) {
             return code;
@@ -448,7 +408,7 @@ mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (tool->file) {
         tool->is_waiting = false;
-        return mu_cib_edit_run(tool, put_in_file, &apply);
+        return mu_cib_edit_run(tool, put, &apply);
     }
     tool->draft = NULL;
     return apply_cluster(&apply);

@@ -28,10 +28,6 @@ mu_tool_function mu_muster_simulate_run;
 /* "fence check --watchdog" for the one node in 'argv'. */
 mu_tool_function mu_muster_fence_watchdog;
 
-/* Says that the configuration is not at revision 'since' any more, and who
- * changed what. Returns MU_TOOL_MOVED. */
-int mu_muster_revisions_moved(struct mu_tool *tool, const char *since);
-
 /* Puts 'text', in XML or the crm language, into the document. 'mode' is
  * replace, update, push, or apply, which is push and leaves all nodes; 'thing'
  * names the text in errors. */

@@ -128,6 +128,7 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     for (size_t i = 0; i < report.count; i++) {
         const struct mu_report_message *one = &report.items[i];
 
+        mu_diagnostic_add(tool, one);
         if (one->severity != MU_REPORT_ERROR || !is_wrong) {
             mu_tool_warn(tool, "%s", one->text);
         } else {

@@ -8,6 +8,7 @@
 #include "base/index.h"
 #include "base/text.h"
 #include "crm/edit.h"
+#include "tools/common/arguments.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
@@ -65,13 +66,14 @@ find_running(struct mu_tool *tool, int argc, char **argv,
 static int
 refuse(struct mu_tool *tool, const struct running *running)
 {
-    return mu_tool_fail(tool,
-                        "resource \"%s\"%s running; run \"muster resource "
-                        "stop %s\" first, or use --force to stop %s "
-                        "automatically",
-                        running->ids[0],
-                        running->count > 1 ? " and others are" : " is",
-                        running->ids[0], running->count > 1 ? "them" : "it");
+    return mu_diagnostic_refuse(
+        tool,
+        mu_text_make(&tool->arena,
+                     "resource \"%s\"%s running; run \"muster resource stop %s\" first, or use "
+                     "--force to stop %s automatically",
+                     running->ids[0], running->count > 1 ? " and others are" : " is",
+                     running->ids[0], running->count > 1 ? "them" : "it"),
+        true);
 }
 
 static int
@@ -182,11 +184,11 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
     int code = find_running(tool, argc, argv, &running);
     int restored = MU_TOOL_OK;
 
+    if (!code && running.count > 0 && !tool->is_forced) {
+        code = refuse(tool, &running);
+    }
     if (code || running.count == 0 || tool->is_dry_run) {
         return code ? code : statement(tool, argc, argv);
-    }
-    if (!tool->is_forced) {
-        return refuse(tool, &running);
     }
     if (tool->draft) {
         return statement(tool, argc, argv); /* Nothing happens yet. */
@@ -278,20 +280,23 @@ mu_muster_delete_guard(struct mu_cib_edit *edit)
     const char *names;
     struct mu_doc *before;
 
-    if (tool->file || tool->draft || tool->is_dry_run || tool->is_forced ||
+    if (tool->file || tool->draft || tool->is_forced ||
+        (tool->is_dry_run && !mu_arguments_has(tool, "--dry-run")) ||
         mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return MU_TOOL_OK;
     }
     names = name_lost(edit, before);
     mu_doc_free(before);
     if (names && !service_next(edit->doc, mu_doc_root(edit->doc))) {
-        return mu_tool_fail(tool,
-                            "this change would remove all resources, including "
-                            "running ones (%s); nothing was changed; check "
-                            "that the input is complete, or use --force",
-                            names);
+        return mu_diagnostic_refuse(
+            tool,
+            mu_text_make(&tool->arena,
+                         "this change would remove all resources, including running ones (%s); "
+                         "nothing was changed; check that the input is complete, or use --force",
+                         names),
+            true);
     }
-    if (names) {
+    if (names && !tool->is_dry_run) {
         mu_tool_warn(tool,
                      "the cluster will stop running resources that are no "
                      "longer configured: %s",

@@ -11,6 +11,8 @@
 
 #include "base/text.h"
 #include "sys/spawn.h"
+#include "tools/common/client.h"
+#include "tools/common/diagnostic.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
 
@@ -156,19 +158,53 @@ error_build(const struct stream *stream)
     return line_build(stream->text.data);
 }
 
-/* Prints the output of a command in JSON mode as exactly one document. */
+/* Moves the annotations among 'documents' into 'extra'. Arrays are joined. */
+static void
+annotations_extract(json_t *documents, json_t *extra)
+{
+    size_t plans_count = 0;
+
+    for (size_t i = 0; i < json_array_size(documents);) {
+        json_t *document = json_array_get(documents, i);
+        json_t *annotation = json_object_get(document, MU_DIAGNOSTIC_ANNOTATION);
+        const char *key;
+        json_t *value;
+
+        if (!annotation) {
+            plans_count += json_object_get(document, "plan") != NULL;
+            i++;
+            continue;
+        }
+        json_object_foreach(annotation, key, value)
+        {
+            json_t *old = json_object_get(extra, key);
+
+            (void)(old ? json_array_extend(old, value) : json_object_set(extra, key, value));
+        }
+        (void)json_array_remove(documents, i);
+    }
+    if (plans_count > 1) { /* Only the first of them is printed. */
+        (void)json_object_set_new(extra, "partial", json_true());
+    }
+}
+
+/* Prints the output of a command in JSON mode as exactly one document, with the fields of
+ * 'extra'. */
 static void
 output_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
-             int code)
+             int code, json_t *extra)
 {
     const char *text = streams[OUT].text.length ? streams[OUT].text.data : "";
     json_t *documents = json_array();
     json_t *lines = json_array();
     json_t *result = json_object();
+    bool is_verbatim;
     json_t *one;
     size_t i;
 
     output_split(tool, text, documents, lines);
+    is_verbatim = json_array_size(documents) == 1 && json_object_size(extra) == 0;
+    annotations_extract(documents, extra);
     json_array_foreach(documents, i, one)
     {
         (void)(json_is_object(one) ? json_object_update_missing(result, one)
@@ -183,21 +219,26 @@ output_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
     if (code && !json_object_get(result, "error")) {
         (void)json_object_set_new(result, "error", error_build(&streams[ERR]));
     }
-    if (json_array_size(documents) == 1 && json_array_size(lines) == 0) {
+    one = json_array_size(documents) == 1 && json_array_size(lines) == 0
+              ? json_array_get(documents, 0)
+              : result;
+    if (is_verbatim && one != result) {
         mu_output_print(text);
     } else {
-        mu_tool_print_json(result);
+        (void)json_object_update_missing(one, extra);
+        mu_tool_print_json(one);
     }
     json_decref(documents);
     json_decref(lines);
     json_decref(result);
 }
 
-/* With 'is_text', the command runs in text mode. */
+/* 'extra' has fields for the result; if it is null, the command runs in text mode. */
 static int
 collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
-        bool is_text)
+        json_t *extra)
 {
+    bool is_text = !extra;
     /* A user who is asked to confirm must see the plan. */
     struct stream streams[STREAMS_COUNT] = {
         {.pipe = {-1, -1},
@@ -243,7 +284,11 @@ collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
                             strerror(-child));
     }
     status = status < 0 ? MU_TOOL_FAILED : status;
-    (is_text ? result_print : output_print)(tool, streams, status);
+    if (is_text) {
+        result_print(tool, streams, status);
+    } else {
+        output_print(tool, streams, status, extra);
+    }
     return status;
 }
 
@@ -251,14 +296,30 @@ int
 mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc,
                    char **argv)
 {
-    return collect(tool, run, argc, argv, true);
+    return collect(tool, run, argc, argv, NULL);
 }
 
 int
 mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc,
                       char **argv)
 {
-    return collect(tool, run, argc, argv, false);
+    json_t *extra = json_object();
+    int code = collect(tool, run, argc, argv, extra);
+
+    json_decref(extra);
+    return code;
+}
+
+int
+mu_json_result_preview(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
+{
+    json_t *revisions = mu_client_try("revisions");
+    json_t *extra = json_pack("{s:O*}", "revision", json_object_get(revisions, "current"));
+    int code = collect(tool, run, argc, argv, extra);
+
+    json_decref(revisions);
+    json_decref(extra);
+    return code;
 }
 
 int

@@ -19,10 +19,14 @@ int mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc,
 
 /* Runs 'run' in JSON mode. If it prints one document, that is the output.
  * Otherwise the output is an object with "ok", the fields of all documents,
- * "messages" for any text, and "error" after a failure. Returns its exit code.
- */
+ * "messages" for any text, and "error" after a failure. An object also gets the
+ * fields of mu_diagnostic_annotate(). Returns its exit code. */
 int mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc,
                           char **argv);
+
+/* As mu_json_result_ensure(), and adds the field "revision", for --if-revision. The revision is
+ * read first, so a change during the preview makes the preview out of date. */
+int mu_json_result_preview(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv);
 
 /* The following print a result in the format that was asked for. */
 

@@ -240,13 +240,14 @@ judge(struct mu_cib_edit *edit, struct place *place)
     if (tool->is_dry_run && tool->is_json) {
         mu_tool_warn(tool, "%s", place->note);
     }
-    if (!tool->is_forced && !tool->is_dry_run) {
-        return mu_tool_fail(
+    if (!tool->is_forced) {
+        return mu_diagnostic_refuse(
             tool,
-            "resource \"%s\" would move back to %s after the move%s%s; use "
-            "--stay to keep it on %s, or --for 2h to keep it there temporarily",
-            place->resource, back, why ? ": " : "", why ? why : "",
-            place->node);
+            mu_text_make(&tool->arena,
+                         "resource \"%s\" would move back to %s after the move%s%s; use "
+                         "--stay to keep it on %s, or --for 2h to keep it there temporarily",
+                         place->resource, back, why ? ": " : "", why ? why : "", place->node),
+            true);
     }
     return MU_TOOL_OK;
 }

@@ -15,6 +15,7 @@
 #include "tools/common/error.h"
 #include "tools/common/node_spelling.h"
 #include "tools/common/output.h"
+#include "tools/common/precondition.h"
 #include "tools/common/record.h"
 #include "tools/common/tool.h"
 #include "tools/muster/command_find.h"
@@ -244,6 +245,31 @@ warn_of_ignored_options(struct mu_tool *tool, const struct mu_tool_command *comm
     }
 }
 
+/* The commands of these levels work on the user's own files. */
+static bool
+can_change_cluster(const struct mu_tool_command *command)
+{
+    static const char *const levels[] = {"cib ", "cibstatus ", "options "};
+
+    for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
+        if (strncmp(command->name, levels[i], strlen(levels[i])) == 0) {
+            return false;
+        }
+    }
+    return !command->is_read_only && !command->has_no_preview;
+}
+
+/* 'command' is null for a shell or script. Returns an exit code. */
+static int
+check_revision(struct mu_tool *tool, const struct mu_tool_command *command)
+{
+    if (mu_arguments_has(tool, "--if-revision") && !(command && can_change_cluster(command))) {
+        return mu_tool_usage(tool, "option \"--if-revision\" is not supported here: it applies to "
+                                   "a single command that changes the cluster");
+    }
+    return mu_precondition_check_current(tool);
+}
+
 /* 'words' follow the command's name. Returns an exit code. */
 static int
 run_command(struct mu_tool *tool, const struct mu_tool_command *command,
@@ -271,6 +297,10 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
         return command->needs ? mu_tool_usage(tool, "%s", command->needs)
                               : mu_error_missing(tool, command->synopsis);
     }
+    code = check_revision(tool, command);
+    if (code) {
+        return code;
+    }
     warn_of_ignored_options(tool, command);
     if (command->is_statement) {
         count++; /* The language reads its keyword itself. */
@@ -278,9 +308,12 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
         words[0] = mu_arena_strdup(&tool->arena, mu_command_find_word(command));
     }
     mu_node_spelling_correct(tool, command, count, words);
-    return tool->is_json && !is_stream(tool, command)
-               ? mu_json_result_ensure(tool, command->run, count, words)
-               : command->run(tool, count, words);
+    if (!tool->is_json || is_stream(tool, command)) {
+        return command->run(tool, count, words);
+    }
+    return tool->is_dry_run && !tool->file && can_change_cluster(command)
+               ? mu_json_result_preview(tool, command->run, count, words)
+               : mu_json_result_ensure(tool, command->run, count, words);
 }
 
 static int
@@ -310,7 +343,8 @@ dispatch(struct mu_tool *tool, int count, char **words)
         return MU_TOOL_OK;
     }
     if (!named.command) {
-        return run_shell(tool, named.level);
+        code = check_revision(tool, NULL);
+        return code ? code : run_shell(tool, named.level);
     }
     return run_command(tool, named.command, count - named.used, words + named.used);
 }

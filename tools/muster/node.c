@@ -276,7 +276,7 @@ end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t cou
         bool has = mu_field_text(json_object_get(node, "attributes"), "standby") != NULL;
 
         *ret_had_all &= has;
-        if (has || (node ? !mu_status_fold_is_remote(node) : count == 1)) {
+        if (has || (!tool->is_dry_run && (node ? !mu_status_fold_is_remote(node) : count == 1))) {
             code = set_transient(tool, &nodes[i], 1, "standby", NULL);
         }
     }
@@ -322,7 +322,7 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
         code = set_transient(tool, names, count, "standby", value);
         return code ? code : mu_client_settle(tool);
     }
-    if (!tool->file && !is_on && !tool->is_dry_run) {
+    if (!tool->file && !is_on) {
         code = end_transient_standby(tool, names, count, &was_transient);
     }
     change = (struct node_change){.kind = CHANGE_STANDBY,
@@ -383,10 +383,10 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
                             argv[0]);
     }
     code = mu_request_send(tool, "fence", (const char *[]){"node", argv[0], NULL});
-    if (code || tool->is_dry_run) {
+    if (code) {
         return code;
     }
-    if (!tool->is_json && !tool->is_quiet) {
+    if (!tool->is_dry_run && !tool->is_json && !tool->is_quiet) {
         mu_output_format("fencing of node \"%s\" requested\n", argv[0]);
         (void)fflush(stdout);
     }

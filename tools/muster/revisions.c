@@ -4,11 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/time.h"
 #include "replica/revision.h"
 #include "tools/common/client.h"
+#include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
+#include "tools/common/precondition.h"
 #include "tools/common/preview.h"
 #include "tools/common/table.h"
 #include "tools/muster/commands.h"
@@ -20,31 +21,10 @@ struct told {
     struct mu_span xml; /* A whole <cib>. */
 };
 
-static const char *
-when_text(struct mu_tool *tool, const json_t *one)
-{
-    const char *at = mu_field_text(one, "at");
-    char span[MU_TIME_SIZE];
-    int64_t at_ms;
-
-    if (!at || tool->is_utc || mu_time_parse(at, &at_ms) < 0) {
-        return at ? at : "?";
-    }
-    mu_time_span(mu_tool_now_ms() - at_ms, span);
-    return mu_text_make(&tool->arena, "%s ago", span);
-}
-
 static bool
 is_from_conflict(const json_t *revision)
 {
     return mu_field_is(revision, "program", MU_REVISION_KEPT);
-}
-
-static const char *
-who_text(struct mu_tool *tool, const json_t *one)
-{
-    return mu_text_make(&tool->arena, "%s@%s", mu_field_text(one, "by"),
-                        mu_field_text(one, "node"));
 }
 
 static void
@@ -74,8 +54,8 @@ write_table(struct mu_tool *tool, const json_t *revisions)
 
         row = mu_table_add(&table);
         row->cells[0].text = mu_field_text(one, "revision");
-        row->cells[1].text = when_text(tool, one);
-        row->cells[2].text = who_text(tool, one);
+        row->cells[1].text = mu_precondition_time(tool, one);
+        row->cells[2].text = mu_precondition_author(tool, one);
         row->cells[3].text =
             is_from_conflict(one)
                 ? "not applied"
@@ -137,7 +117,8 @@ static const char *
 title(struct mu_tool *tool, const struct told *told)
 {
     return mu_text_make(&tool->arena, "%s by %s, %s: %s", told->name,
-                        who_text(tool, told->json), when_text(tool, told->json),
+                        mu_precondition_author(tool, told->json),
+                        mu_precondition_time(tool, told->json),
                         mu_field_text(told->json, "message"));
 }
 
@@ -237,6 +218,7 @@ go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
         return code;
     }
     if (!mu_cib_edit_has_changed(edit)) {
+        mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
         mu_tool_say(tool,
                     "nothing to change: the configuration already "
                     "matches revision %s",
@@ -267,8 +249,7 @@ go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
     if (!code && !tool->is_dry_run && !edit->was_refused) {
         mu_tool_say(tool, "rolled back to revision %s", told->name);
     }
-    return edit->was_refused ? mu_muster_revisions_moved(tool, edit->base)
-                             : code;
+    return edit->was_refused ? mu_precondition_report(tool, edit->base) : code;
 }
 
 int
@@ -294,41 +275,4 @@ mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
     }
     json_decref(told.json);
     return code ? code : mu_client_settle(tool);
-}
-
-int
-mu_muster_revisions_moved(struct mu_tool *tool, const char *since)
-{
-    json_t *answer = NULL;
-    const char *current;
-    const json_t *one;
-    size_t i;
-    size_t length = strlen(since);
-
-    if (mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"),
-                      &answer) != MU_TOOL_OK) {
-        return MU_TOOL_MOVED;
-    }
-    current = mu_field_text(answer, "current");
-    (void)mu_tool_fail(tool,
-                       "the configuration was modified after revision %s and "
-                       "is now at revision %s; nothing was changed; run "
-                       "\"muster diff %s\" to see the differences",
-                       since, current ? current : "none", since);
-    json_array_foreach(json_object_get(answer, "revisions"), i, one)
-    {
-        const char *name = mu_field_text(one, "revision");
-
-        /* "0.12", or "0.12.3" as status shows it. */
-        if (name && strncmp(since, name, strlen(name)) == 0 &&
-            (length == strlen(name) || since[strlen(name)] == '.')) {
-            break;
-        }
-        mu_output_write(
-            stderr, mu_text_make(&tool->arena, "  %s  %s, %s: %s\n", name,
-                                 who_text(tool, one), when_text(tool, one),
-                                 mu_field_text(one, "message")));
-    }
-    json_decref(answer);
-    return MU_TOOL_MOVED;
 }

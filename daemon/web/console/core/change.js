@@ -52,7 +52,7 @@ export function propose(title, request, {message, confirm, onRejected} = {}) {
     const {action, preview} = change;
     show({progress: "Applying …"}, "button");
     try {
-      const result = await succeed({...action, preview: false, revision: preview.answer?.revision ?? action.revision,
+      const result = await succeed({...action, preview: false, revision: message === false ? null : action.revision ?? preview.answer?.revision,
                                     message: reason || message || null});
       show({result, progress: null}, "button");
     } catch (error) {
