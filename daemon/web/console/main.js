@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Main: logs the user in, and draws the view that the address names. */
+/* Main: logs the user in, and draws the view that the address names.
+ *
+ * Invariant: a loaded page serves one user. When the login expires, the page is hidden and waits
+ * for the same user; a logout or another user reloads it, so no module keeps anything. */
 
-import {refreshPermissions} from "./core/access.js";
+import {fetchPermissions, refreshPermissions} from "./core/access.js";
 import {call, logIn, logOut, session} from "./core/api.js";
 import {closeDialogs, drawDialogs} from "./core/dialog.js";
 import {el, patch} from "./core/dom.js";
 import {sentence} from "./core/format.js";
-import {fetchStatus, listen, stopListening} from "./core/live.js";
-import {drawNow, onDraw, query, redraw, reset, state} from "./core/state.js";
+import {fetchStatus, listen, refreshStatus, stopListening} from "./core/live.js";
+import {drawNow, onDraw, redraw, state} from "./core/state.js";
 import {failure, heading} from "./core/widgets.js";
 import {drawFrame} from "./frame.js";
 import {findRoute} from "./routes.js";
@@ -17,6 +20,9 @@ const $ = id => document.getElementById(id);
 
 let view = null; /* {section, route, key, open, draw} */
 let viewsCount = 0;
+let owner = null; /* The name of the user for whom this page was drawn. */
+let hiddenDialogs = [];
+let isLeaving = false;
 
 const notice = (title, text) => () => () => [heading(title), el("p", null, text)];
 
@@ -41,46 +47,74 @@ function drawView() {
 }
 
 function draw() {
-  if (!state.me || !view) return;
+  if (!state.me || !view) return false;
   if (state.status) refreshPermissions();
   patch($("page"), drawFrame(view, state.status && drawView(), leave));
   drawDialogs();
+  return true;
+}
+
+function hidePage() {
+  stopListening();
+  state.me = null;
+  $("page").hidden = true;
+  document.title = "Muster";
+  $("icon").href = "data:,";
+  /* A modal dialog would block the login form, and closing it would discard what was typed. */
+  hiddenDialogs.push(...document.querySelectorAll("dialog[open]"));
+  hiddenDialogs.forEach(dialog => dialog.remove());
+}
+
+function showPage() {
+  $("login").hidden = true;
+  $("page").hidden = false;
+  for (const dialog of hiddenDialogs.splice(0).filter(one => one.open)) {
+    dialog.removeAttribute("open");
+    document.body.append(dialog);
+    dialog.showModal();
+  }
+  drawNow();
 }
 
 function showLogin() {
   /* Several requests can fail with 401; a late one must not move the focus of a user who is typing. */
-  if (!$("login").hidden) return;
-  stopListening();
-  closeDialogs();
-  reset();
-  view = null;
-  patch($("page"));
-  $("page").hidden = true;
+  if (!$("login").hidden || isLeaving) return;
+  hidePage();
+  $("expiry").hidden = owner === null;
   $("login").hidden = false;
-  document.title = "Muster";
-  document.querySelector("[name=user]").focus();
+  document.querySelector("#login [name=user]").focus();
 }
 
-async function leave() {
-  await logOut();
-  showLogin();
+/* Reloads the page as soon as 'ending' is settled. */
+async function startOver(ending) {
+  isLeaving = true;
+  hidePage();
+  patch($("page"));
+  $("login").hidden = true;
+  await ending;
+  history.replaceState(null, "", "/");
+  location.reload();
 }
+
+const leave = () => startOver(logOut());
 
 async function begin() {
-  const loading = loadView();
-  try {
-    /* One request at a time, so that no 401 can arrive after the login. */
-    state.me = await call("/api/me");
-  } catch {
+  const [me, permissions] = await Promise.all([
+    call("/api/me").catch(() => null), fetchPermissions().catch(() => null), fetchStatus(), view ?? loadView()]);
+  if (isLeaving) return;
+  if (!me) {
     if ($("login").hidden) setTimeout(begin, RETRY_MS);
-    return;
+  } else if (owner !== null && owner !== me.user) {
+    startOver();
+  } else {
+    owner = me.user;
+    Object.assign(state, {me, permissions});
+    state.changes++;
+    showPage();
+    listen(me.seen || 0);
+    /* The status might be older than 'seen'. */
+    refreshStatus();
   }
-  await Promise.all([fetchStatus(), loading]);
-  if (!state.me) return;
-  $("login").hidden = true;
-  $("page").hidden = false;
-  drawNow();
-  listen(state.me.seen || 0);
 }
 
 document.querySelector("form").addEventListener("submit", async event => {
@@ -91,6 +125,8 @@ document.querySelector("form").addEventListener("submit", async event => {
   try {
     await logIn(form.user.value, form.password.value);
     await begin();
+    if (!state.me && !isLeaving) throw new Error("the node accepted the login but then did not respond; try again");
+    form.user.value = "";
   } catch (error) {
     $("refusal").textContent = sentence(error.message);
     form.user.focus();
@@ -105,6 +141,17 @@ addEventListener("hashchange", async () => {
   drawNow();
   scrollTo(0, 0);
   document.querySelector("#page h1")?.focus({preventScroll: true});
+});
+
+/* All tabs share the session: another one has logged out or in. */
+addEventListener("storage", ({key, newValue}) => {
+  if (key !== "token" || isLeaving) return;
+  if (newValue === null) {
+    startOver();
+  } else {
+    hidePage();
+    begin();
+  }
 });
 
 session.addEventListener("expired", showLogin);

@@ -29,6 +29,7 @@ export class CommandError extends Error {
 
 /* Sends a GET request, or a POST request if there is a body. */
 export async function call(path, body) {
+  const {token} = storage;
   const response = await fetch(path, {
     ...body && {method: "POST", body: JSON.stringify(body)},
     headers: {"Content-Type": "application/json", ...credentials()},
@@ -38,7 +39,11 @@ export async function call(path, body) {
   });
   const text = await response.text();
   let found;
-  if (response.status === 401) session.dispatchEvent(new Event("expired"));
+  if (response.status === 401) {
+    /* A late response must not end the next session. */
+    if (token === storage.token) session.dispatchEvent(new Event("expired"));
+    throw new Error("the login expired during this request; try again");
+  }
   try {
     found = JSON.parse(text);
   } catch {
@@ -70,7 +75,9 @@ export async function logIn(user, password) {
   storage.token = (await call("/api/login", {user, password, token: true})).token;
 }
 
+/* Also deletes what views have stored in the browser. */
 export async function logOut() {
-  await call("/api/logout", {}).catch(() => null);
-  delete storage.token;
+  const ending = call("/api/logout", {}).catch(() => null);
+  Object.keys(storage).forEach(key => delete storage[key]);
+  await ending;
 }

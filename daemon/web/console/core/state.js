@@ -6,15 +6,13 @@
 
 import {span} from "./format.js";
 
-const initial = () => ({
+export const state = {
   me: null,      /* The user, and the version of the server. */
   permissions: null, /* For core/access.js; null until they are known. */
   status: null,  /* Never null while a view is drawn. */
   trouble: null, /* Why the status is stale; null while it is current. */
   changes: 0,    /* Counts the events of the cluster. */
-});
-
-export const state = initial();
+};
 
 const queries = new Map();
 let draw = () => {};
@@ -27,7 +25,7 @@ export function onDraw(callback) {
 export function drawNow() {
   isDrawDue = false;
   queries.forEach(entry => { entry.isUsed = false; });
-  draw();
+  if (draw() === false) return; /* Nothing was drawn, so no query is known to be unused. */
   for (const [key, entry] of queries) {
     if (!entry.isUsed) queries.delete(key);
   }
@@ -38,12 +36,6 @@ export function redraw() {
   if (isDrawDue) return;
   isDrawDue = true;
   setTimeout(() => isDrawDue && drawNow());
-}
-
-/* Forgets everything that was learned in the name of a user. */
-export function reset() {
-  Object.assign(state, initial());
-  queries.clear();
 }
 
 /* The revision of the configuration, without the counter of status updates. */
