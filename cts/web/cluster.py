@@ -116,6 +116,7 @@ class Cluster:
         self.deeds: dict[str, Callable[[Any], tuple[int, Any, str]]] = {}
         self.asked: list[Any] = []  # What was to be done.
         self.may_change = True
+        self.sees_all = True  # Of the user muster-web.
         self.hello_lock = threading.Lock()  # Held by a test to delay the permissions.
         self.daemon_lock = threading.Lock()  # Held by a test to make musterd hang.
         self.followers: list[socket.socket] = []
@@ -169,11 +170,11 @@ class Cluster:
         name = question["request"]
         now, revision = self.status["now"], self.status["cluster"].get("revision") or "0.0.0"
         base = revision.rpartition(".")[0]
-        if name in ("hello", "permissions") and name not in self.answers:
+        if name == "permissions" and name not in self.answers:
             with self.hello_lock:
-                return {"result": {"may_change": self.may_change} if name == "hello" else
-                        {**dict.fromkeys(PERMISSIONS, self.may_change), "read_all": True}}
+                return {"result": {**dict.fromkeys(PERMISSIONS, self.may_change), "read_all": True}}
         result = {
+            "hello": {"may_change": self.may_change},
             "status": self.status, "history": self.history, "events": {}, "version": {},
             "timeline": self.timelines.get(question.get("id")),
             "nodes": {"local": self.status["nodes"][0]["name"]},
@@ -192,7 +193,8 @@ class Cluster:
     def play_daemon(self, connection: socket.socket) -> None:
         while (question := read_frame(connection)) is not None:
             with self.daemon_lock:
-                answer = self.answer(question)
+                answer = ({"result": {"read_all": self.sees_all}} if question["request"] == "permissions"
+                          else self.answer(question))
             try:
                 write_frame(connection, RESPONSE, answer)
             except BrokenPipeError:  # The client has timed out.

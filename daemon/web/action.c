@@ -95,12 +95,14 @@ add_words(struct mu_web_action *action, const char *words)
     return true;
 }
 
-/* Whether 'name' can only be taken for one name. */
+/* Whether 'name' can only be taken for one name: not for an option, and not for a path, which
+ * the parts of an agent's name become. */
 static bool
 is_name(const char *name)
 {
     for (const char *at = name; *at; at++) {
-        if ((unsigned char)*at <= ' ') {
+        if ((unsigned char)*at <= ' ' || *at == '/' ||
+            (*at == '.' && (at == name || at[-1] == ':'))) {
             return false;
         }
     }
@@ -231,6 +233,7 @@ int
 mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_errbuf *err)
 {
     const char *verb = json_string_value(json_object_get(request, "do"));
+    const json_t *preview = json_object_get(request, "preview");
     const struct row *row = NULL;
     const char *key;
 
@@ -251,7 +254,9 @@ mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_
         return -EINVAL;
     }
     memset(ret_action, 0, sizeof(*ret_action));
-    key = add_arguments(ret_action, row, request);
+    key = preview && !json_is_boolean(preview) && !json_is_null(preview)
+              ? "preview"
+              : add_arguments(ret_action, row, request);
     if (key) {
         mu_errbuf_set(err, "invalid request: field \"%s\" is missing, invalid or too long", key);
         return -EINVAL;

@@ -5,7 +5,7 @@
 /* Action: maps an action of the web console to a muster command.
  *
  * Invariant: only the commands in action.def can be run, and nothing that a browser sends
- * becomes an option. A field that the action does not declare is refused. */
+ * becomes an option or the name of a file. A field that the action does not declare is refused. */
 
 #include <jansson.h>
 #include <stddef.h>

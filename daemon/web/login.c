@@ -3,9 +3,9 @@
  *
  * systemd starts this program for each connection of muster-web to its socket. It
  * authenticates the user, and stays root only to check the account again. Each request
- * is read and served by a child that runs as the user: the kernel tells musterd who it is, so that rights, lists of roles and
- * the record of changes hold as on a terminal. muster-web itself never can be
- * anybody else.
+ * is read and served by a child that runs as the user: the kernel tells musterd who it is, so
+ * that groups, ACLs and the record of changes apply as on a terminal. muster-web itself can
+ * never act as another user.
  *
  * Standard input is that connection. Its first frame is the name and the password;
  * after that each byte brings a socket with one request on it. */
@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/errbuf.h"
+#include "base/text.h"
 #include "client/connection.h"
 #include "daemon/web/account.h"
 #include "daemon/web/action.h"
@@ -99,11 +100,30 @@ answer_write(int fd, json_t *answer)
     return error;
 }
 
+/* Replaces each byte that JSON cannot hold with a question mark. 'text' ends with NUL. */
+static char *
+text_repair(char *text, size_t size)
+{
+    for (size_t i = 0; i < size;) {
+        uint32_t code;
+        unsigned length = text[i] ? mu_text_character(text + i, &code) : 0;
+
+        if (length == 0) {
+            text[i] = '?';
+        }
+        i += length ? length : 1;
+    }
+    return text;
+}
+
 static int
 refuse(int fd, int code, const char *text)
 {
-    return answer_write(
-        fd, json_pack("{s:{s:i, s:s}}", "error", "code", code, "text", text));
+    char copy[MU_ERRBUF_SIZE];
+
+    mu_text_format(copy, sizeof(copy), "%s", text);
+    return answer_write(fd, json_pack("{s:{s:i, s:s}}", "error", "code", code, "text",
+                                      text_repair(copy, strlen(copy))));
 }
 
 /* ---- What do they want? -------------------------------------------------------- */
@@ -160,15 +180,21 @@ act(int fd, json_t *request)
         return refuse(fd, error, err.text);
     }
     error = mu_web_run(action.words, action.input, RUN_MS, &answer);
+    if (error == -E2BIG) {
+        return refuse(fd, error,
+                      "the output of the command is too large; check the cluster status, and use "
+                      "the muster command on a node");
+    }
     if (error) {
         return refuse(fd, error,
                       "the command timed out or could not be run; "
                       "check the cluster status before you retry");
     }
-    said = json_loadb(answer.out, answer.out_size, JSON_DECODE_ANY, NULL);
+    said = json_loadb(text_repair(answer.out, answer.out_size), answer.out_size,
+                      JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     error = answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code",
                                        answer.code, "answer", said ? said : json_null(),
-                                       "said", answer.said));
+                                       "said", text_repair(answer.said, strlen(answer.said))));
     free(answer.out);
     free(answer.said);
     return error;
@@ -188,6 +214,10 @@ serve(int fd)
     }
     request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
     question = json_object_get(request, "ask");
+    if (!json_is_object(request)) {
+        json_decref(request);
+        return refuse(fd, -EINVAL, "invalid request: expected a JSON object in UTF-8") ? 1 : 0;
+    }
     error = question ? ask(fd, question) : act(fd, request);
     json_decref(request);
     return error ? 1 : 0;

@@ -18,7 +18,7 @@
 #include "daemon/web/watch.h"
 
 enum {
-    PAGE_CONNECTIONS = 64,
+    PAGE_CONNECTIONS = 128, /* One address gets 96: six for each of 16 browsers. */
     OPEN_CONNECTIONS = MU_WEB_SERVER_CONNECTIONS_MAX,
     PEM_SIZE_MAX = 64 * 1024,
     LARGE_SIZE = 64 * 1024, /* Goes back to the system when it is released. */
@@ -141,6 +141,7 @@ serve(const struct options *options, struct mu_errbuf *err)
         .key = options->key ? pem_read(options->key) : NULL,
         .connections_count_max = PAGE_CONNECTIONS,
         .body_size_max = mu_web_site_body_size_max,
+        .is_exempt = mu_web_site_is_exempt,
         .handle = mu_web_site_handle,
     };
     struct mu_web_watch *watch = mu_web_watch_new();

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/span.h"
 #include "base/text.h"
 #include "daemon/web/rate.h"
 #include "sys/clock.h"
@@ -26,6 +27,7 @@ enum {
     ANSWER_MS = 15 * 60 * 1000, /* From there to the last byte of its answer. */
     MEMORY_SIZE = 16 * 1024,   /* For the head of a request. */
     STACK_SIZE = 256 * 1024,
+    BODIES_SIZE_MAX = 8 << 20, /* Of all large bodies together. */
     REQUESTS_BURST = 200,
     REQUESTS_PER_MINUTE = 1200,
 };
@@ -44,6 +46,7 @@ struct mu_web_server {
     pthread_mutex_t lock; /* Of all below. */
     struct place places[CONNECTIONS_COUNT_MAX];
     uint64_t accepted_count;
+    size_t bodies_size;
     struct mu_web_rate rate;
 };
 
@@ -51,7 +54,9 @@ struct mu_web_server {
 struct parcel {
     size_t size;
     size_t size_max;
+    size_t reserved_size; /* Its share of BODIES_SIZE_MAX. */
     bool is_too_long;
+    bool is_over_budget;
     char body[]; /* Of 'size_max' bytes and a NUL. */
 };
 
@@ -215,6 +220,71 @@ parcel_new(const struct mu_web_server *server, const struct mu_web_request *requ
     return parcel;
 }
 
+/* A small body needs no reservation, so large ones cannot keep a user from acting. */
+static bool
+parcel_reserve(struct mu_web_server *server, struct parcel *parcel, size_t size)
+{
+    size_t wanted = size > MU_WEB_SERVER_BODY_SIZE ? size : 0;
+    bool is_reserved;
+
+    (void)pthread_mutex_lock(&server->lock);
+    is_reserved = server->bodies_size - parcel->reserved_size + wanted <= BODIES_SIZE_MAX;
+    if (is_reserved) {
+        server->bodies_size = server->bodies_size - parcel->reserved_size + wanted;
+        parcel->reserved_size = wanted;
+    }
+    (void)pthread_mutex_unlock(&server->lock);
+    return is_reserved;
+}
+
+/* Reserves the announced size at once, so that bodies do not each get half of what they need. */
+static void
+parcel_add(struct mu_web_server *server, const struct mu_web_request *request,
+           struct parcel *parcel, struct mu_span data)
+{
+    const char *length =
+        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, "Content-Length");
+    uint64_t size = length ? strtoull(length, NULL, 10) : 0;
+
+    if (parcel->size_max == 0 || parcel->is_too_long || parcel->is_over_budget) {
+        return;
+    }
+    size = size > parcel->size + data.size ? size : parcel->size + data.size;
+    parcel->is_too_long = size > parcel->size_max;
+    parcel->is_over_budget = !parcel->is_too_long && !parcel_reserve(server, parcel, (size_t)size);
+    if (!parcel->is_too_long && !parcel->is_over_budget) {
+        memcpy(parcel->body + parcel->size, data.data, data.size);
+        parcel->size += data.size;
+    }
+}
+
+static enum MHD_Result
+parcel_deliver(struct mu_web_server *server, const struct mu_web_request *request,
+               const struct parcel *parcel)
+{
+    const struct mu_web_server_options *options = &server->options;
+    char text[160];
+
+    if (parcel->is_too_long) {
+        mu_text_format(text, sizeof(text),
+                       "request too large: the limit is %zu KiB; nothing was changed; use the "
+                       "muster command on a node\n",
+                       parcel->size_max / 1024);
+        return refuse(request, HTTP_CONTENT_TOO_LARGE, text);
+    }
+    if (parcel->is_over_budget) {
+        return refuse(request, MHD_HTTP_SERVICE_UNAVAILABLE,
+                      "the server is busy with other large requests; nothing was changed; try "
+                      "again later\n");
+    }
+    if (!(options->is_vital && options->is_vital(request->path)) &&
+        !(options->is_exempt && options->is_exempt(options->context, request)) &&
+        !may_ask(server, request->address)) {
+        return refuse(request, MHD_HTTP_TOO_MANY_REQUESTS, "too many requests; try again later\n");
+    }
+    return options->handle(options->context, request);
+}
+
 /* Called for the head, for each part of the body, and at the end. */
 static enum MHD_Result
 /* NOLINTNEXTLINE(readability-function-size): the library's type. */
@@ -233,27 +303,14 @@ request_comes(void *user, struct MHD_Connection *connection, const char *path,
         return *context ? MHD_YES : MHD_NO;
     }
     if (*size > 0) {
-        if (*size > parcel->size_max - parcel->size) {
-            parcel->is_too_long = true;
-        } else {
-            memcpy(parcel->body + parcel->size, data, *size);
-            parcel->size += *size;
-        }
+        parcel_add(server, &request, parcel, (struct mu_span){(const unsigned char *)data, *size});
         *size = 0;
         return MHD_YES;
     }
     deadline_set(connection, ANSWER_MS);
     address_of(connection, request.address, sizeof(request.address));
     request.body = parcel->body;
-    if (parcel->is_too_long) {
-        return refuse(&request, HTTP_CONTENT_TOO_LARGE, "request too large\n");
-    }
-    if (!(server->options.is_vital && server->options.is_vital(path)) &&
-        !may_ask(server, request.address)) {
-        return refuse(&request, MHD_HTTP_TOO_MANY_REQUESTS,
-                      "too many requests; try again later\n");
-    }
-    return server->options.handle(server->options.context, &request);
+    return parcel_deliver(server, &request, parcel);
 }
 
 static void
@@ -262,9 +319,9 @@ request_ends(void *user, struct MHD_Connection *connection, void **context,
 {
     struct parcel *parcel = *context;
 
-    (void)user;
     (void)code;
     if (parcel) {
+        (void)parcel_reserve(user, parcel, 0);
         explicit_bzero(parcel->body, parcel->size); /* It may be a password. */
         free(parcel);
         *context = NULL;

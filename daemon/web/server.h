@@ -41,9 +41,11 @@ struct mu_web_server_options {
     /* Null, or tells which paths must always be answered. They are not rate-limited, and
      * old connections are closed instead of refusing new ones. */
     bool (*is_vital)(const char *path);
-    /* Null, or returns the size limit of the body, given the head of a request. The default is
-     * MU_WEB_SERVER_BODY_SIZE. */
+    /* Null, or returns the size limit of the body, given the head of a request. With 0, the body
+     * is discarded and 'handle' must refuse the request. The default is MU_WEB_SERVER_BODY_SIZE. */
     size_t (*body_size_max)(void *context, const struct mu_web_request *request);
+    /* Null, or tells which requests do not count towards the rate limit of their address. */
+    bool (*is_exempt)(void *context, const struct mu_web_request *request);
     /* Answers with mu_web_server_answer() or another MHD_queue_response(). */
     enum MHD_Result (*handle)(void *context, const struct mu_web_request *request);
     void *context;

@@ -323,21 +323,18 @@ process_reach(struct mu_web_sessions *people, const struct mu_web_person *person
 
 int
 mu_web_sessions_ask(struct mu_web_sessions *people, const struct mu_web_person *person,
-                    const json_t *request, char **ret_answer, struct mu_errbuf *err)
+                    const char *request, char **ret_answer, struct mu_errbuf *err)
 {
     struct mu_connection *ipc = NULL;
-    char *text = json_dumps(request, JSON_COMPACT);
-    int error = text ? process_reach(people, person, &ipc) : -ENOMEM;
+    int error = process_reach(people, person, &ipc);
 
     if (!error) {
-        error = mu_connection_request(ipc, text, ANSWER_MS, ret_answer,
-                                      err);
+        error = mu_connection_request(ipc, request, ANSWER_MS, ret_answer, err);
     }
     if (error) {
         mu_errbuf_set(err, "the login session did not respond; if this "
                            "persists, log in again");
     }
     mu_connection_close(ipc);
-    free(text);
     return error;
 }

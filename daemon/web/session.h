@@ -43,11 +43,11 @@ MU_NODISCARD int mu_web_sessions_enter(struct mu_web_sessions *people,
 MU_NODISCARD bool mu_web_sessions_find(struct mu_web_sessions *people, const char *secret,
                                        struct mu_web_person *ret_person);
 
-/* Makes the person's process do 'request'; '*ret_answer' is JSON text on the heap. 0
- * or negative errno, with a sentence. */
+/* Makes the person's process do 'request'. It and '*ret_answer', which is on the heap, are
+ * JSON text. 0 or negative errno, with a sentence. */
 MU_NODISCARD int mu_web_sessions_ask(struct mu_web_sessions *people,
                                      const struct mu_web_person *person,
-                                     const json_t *request, char **ret_answer,
+                                     const char *request, char **ret_answer,
                                      struct mu_errbuf *err);
 
 /* Ends the person's session. */

@@ -18,6 +18,8 @@
 enum {
     LOGINS_BURST = 5,
     LOGINS_PER_MINUTE = 5,
+    REQUESTS_BURST = 600, /* Of one user, who might have several tabs open. */
+    REQUESTS_PER_MINUTE = 6000,
     TICK_MS = 15 * 1000, /* So often a silent stream says that it lives. */
     STREAM_BLOCK_SIZE = 64,
     COOKIE_NAME_SIZE = 16,
@@ -26,8 +28,9 @@ enum {
 struct mu_web_site {
     struct mu_web_sessions *people;
     struct mu_web_watch *watch;
-    pthread_mutex_t lock; /* Of 'logins'. */
-    struct mu_web_rate logins;
+    pthread_mutex_t lock; /* Of the rates. */
+    struct mu_web_rate logins;   /* By address. */
+    struct mu_web_rate requests; /* By user. */
 };
 
 struct route {
@@ -76,15 +79,14 @@ send_error(const struct mu_web_request *request, unsigned status, const char *te
 static const char log_in_first[] = "authentication required";
 
 static enum MHD_Result
-send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
-         const struct mu_web_person *person, json_t *question)
+send_ask_text(const struct mu_web_site *site, const struct mu_web_request *request,
+              const struct mu_web_person *person, const char *question)
 {
     struct mu_errbuf err = {0};
     struct mu_web_person current;
     char *answer = NULL;
     int error = mu_web_sessions_ask(site->people, person, question, &answer, &err);
 
-    json_decref(question);
     if (error && !mu_web_sessions_find(site->people, person->secret, &current)) {
         return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
     }
@@ -92,6 +94,21 @@ send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
         return send_error(request, MHD_HTTP_BAD_GATEWAY, err.text);
     }
     return send_text(request, MHD_HTTP_OK, answer, NULL);
+}
+
+/* Takes the reference to 'question', which is null if an argument was not UTF-8. */
+static enum MHD_Result
+send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
+         const struct mu_web_person *person, json_t *question)
+{
+    char *text = json_dumps(question, JSON_COMPACT);
+    enum MHD_Result result =
+        text ? send_ask_text(site, request, person, text)
+             : send_error(request, MHD_HTTP_BAD_REQUEST, "invalid request: expected UTF-8 text");
+
+    json_decref(question);
+    free(text);
+    return result;
 }
 
 static const char *
@@ -167,14 +184,13 @@ static enum MHD_Result
 answer_me(struct mu_web_site *site, const struct mu_web_request *request,
           const struct mu_web_person *person)
 {
-    json_t *question = json_pack("{s:{s:s}}", "ask", "request", "nodes");
+    static const char question[] = "{\"ask\":{\"request\":\"hello\"}}";
     struct mu_web_person current;
     struct mu_errbuf err = {0};
     char *answer = NULL;
 
     /* Any request makes the user's process check the account. */
     (void)!mu_web_sessions_ask(site->people, person, question, &answer, &err);
-    json_decref(question);
     free(answer);
     if (!mu_web_sessions_find(site->people, person->secret, &current)) {
         return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
@@ -251,14 +267,17 @@ answer_events(struct mu_web_site *site, const struct mu_web_request *request,
 /* ---- Acting --------------------------------------------------------------------- */
 
 static bool
-may_log_in(struct mu_web_site *site, const char *address)
+is_within_rate(struct mu_web_site *site, struct mu_web_rate *rate, const char *name)
 {
-    bool may;
+    char key[MU_WEB_RATE_KEY_SIZE];
+    bool is_within;
 
+    /* A name that does not fit would never be found again. */
+    mu_text_format(key, sizeof(key), "%.*s", (int)sizeof(key) - 1, name);
     (void)pthread_mutex_lock(&site->lock);
-    may = mu_web_rate_take(&site->logins, address, mu_clock_now().ms);
+    is_within = mu_web_rate_take(rate, key, mu_clock_now().ms);
     (void)pthread_mutex_unlock(&site->lock);
-    return may;
+    return is_within;
 }
 
 /* Wipes a text that must not be found in memory later. */
@@ -336,7 +355,7 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
                           "user name and password are "
                           "required");
     }
-    if (!may_log_in(site, request->address)) {
+    if (!is_within_rate(site, &site->logins, request->address)) {
         json_decref(body);
         return send_error(request, MHD_HTTP_TOO_MANY_REQUESTS,
                           "too many login attempts; try again in a minute");
@@ -374,15 +393,16 @@ static enum MHD_Result
 answer_do(struct mu_web_site *site, const struct mu_web_request *request,
           const struct mu_web_person *person)
 {
-    json_t *body = json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
+    /* Parsing multiplies the size of a body, so a large one is left to the user's process. */
+    bool is_large = strnlen(request->body, MU_WEB_SERVER_BODY_SIZE + 1) > MU_WEB_SERVER_BODY_SIZE;
+    json_t *body = is_large ? NULL : json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
+    bool has_verb = json_is_string(json_object_get(body, "do"));
 
-    if (!json_is_string(json_object_get(body, "do"))) {
-        json_decref(body);
-        return send_error(request, MHD_HTTP_BAD_REQUEST,
-                          "invalid request: missing field "
-                          "\"do\"");
+    json_decref(body);
+    if (!is_large && !has_verb) {
+        return send_error(request, MHD_HTTP_BAD_REQUEST, "invalid request: missing field \"do\"");
     }
-    return send_ask(site, request, person, body);
+    return send_ask_text(site, request, person, request->body);
 }
 
 /* A read-only request of muster-api(7). */
@@ -458,9 +478,19 @@ mu_web_site_body_size_max(void *context, const struct mu_web_request *request)
 {
     struct mu_web_person person;
 
-    return strcmp(request->path, "/api/do") == 0 && find_person(context, request, &person)
-               ? MU_WEB_ACTION_REQUEST_SIZE_MAX
-               : MU_WEB_SERVER_BODY_SIZE;
+    if (strcmp(request->path, "/api/do") != 0) {
+        return MU_WEB_SERVER_BODY_SIZE;
+    }
+    /* A user whose session has expired must be told that, not that the body is too large. */
+    return find_person(context, request, &person) ? MU_WEB_ACTION_REQUEST_SIZE_MAX : 0;
+}
+
+bool
+mu_web_site_is_exempt(void *context, const struct mu_web_request *request)
+{
+    struct mu_web_person person;
+
+    return mu_web_page_has(request->path) || find_person(context, request, &person);
 }
 
 enum MHD_Result
@@ -492,6 +522,10 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
                           "expected application/json");
     }
     is_known = find_person(site, request, &person);
+    if (is_known && !is_within_rate(site, &site->requests, person.name)) {
+        return send_error(request, MHD_HTTP_TOO_MANY_REQUESTS,
+                          "too many requests; close some tabs, or try again later");
+    }
     if (!route->is_for_all) {
         if (!is_known) {
             return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
@@ -520,6 +554,8 @@ mu_web_site_new(struct mu_web_sessions *people, struct mu_web_watch *watch)
     site->watch = watch;
     site->logins.tokens_max = LOGINS_BURST;
     site->logins.tokens_per_minute = LOGINS_PER_MINUTE;
+    site->requests.tokens_max = REQUESTS_BURST;
+    site->requests.tokens_per_minute = REQUESTS_PER_MINUTE;
     (void)pthread_mutex_init(&site->lock, NULL);
     return site;
 }

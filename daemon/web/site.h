@@ -24,4 +24,8 @@ enum MHD_Result mu_web_site_handle(void *context, const struct mu_web_request *r
 /* Returns the size limit of a request's body: only a user who is logged in may send much. */
 size_t mu_web_site_body_size_max(void *context, const struct mu_web_request *request);
 
+/* For mu_web_server_options.is_exempt. Users can share an address, so their requests are
+ * limited by name, and the files of the console are not limited. */
+bool mu_web_site_is_exempt(void *context, const struct mu_web_request *request);
+
 #endif /* MU_DAEMON_WEB_SITE_H */

@@ -18,6 +18,7 @@
 enum {
     ASK_MS = 5 * 1000,
     RETRY_MS = 1000,
+    SIGHT_CHECK_MS = 5 * 1000,
     STATUS_FRESH_MS = 250, /* Many balancers ask at once: one question for all. */
     METRICS_MS = 20 * 1000,
     METRICS_WANTED_MS = 5 * 60 * 1000, /* After that nobody scrapes any more. */
@@ -32,6 +33,7 @@ struct mu_web_watch {
     pthread_mutex_t lock;
     pthread_cond_t changed; /* Changes, and new metrics. */
     uint64_t changes;       /* From 1. */
+    uint64_t guesses;       /* Of changes that ACLs might have hidden. */
 
     pthread_mutex_t status_lock; /* Of the next five. */
     struct mu_connection *ipc;
@@ -53,10 +55,10 @@ struct mu_web_watch {
 /* ---- Changes ------------------------------------------------------------------- */
 
 static void
-tell_change(struct mu_web_watch *watch)
+tell_change(struct mu_web_watch *watch, bool is_certain)
 {
     (void)pthread_mutex_lock(&watch->lock);
-    watch->changes++;
+    *(is_certain ? &watch->changes : &watch->guesses) += 1;
     (void)pthread_cond_broadcast(&watch->changed);
     (void)pthread_mutex_unlock(&watch->lock);
 }
@@ -83,10 +85,10 @@ mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen, int64_t timeout_ms)
     uint64_t changes;
 
     (void)pthread_mutex_lock(&watch->lock);
-    while (watch->changes == seen && steady_ms() < deadline_ms) {
+    while (watch->changes + watch->guesses == seen && steady_ms() < deadline_ms) {
         wait_until(watch, deadline_ms);
     }
-    changes = watch->changes;
+    changes = watch->changes + watch->guesses;
     (void)pthread_mutex_unlock(&watch->lock);
     return changes;
 }
@@ -123,6 +125,49 @@ is_refusal(const char *text)
     return is_refused;
 }
 
+static int
+sight_check(struct mu_connection *ipc, bool *ret_is_restricted)
+{
+    struct mu_errbuf err = {0};
+    char *text = NULL;
+    int error = mu_connection_request(ipc, "{\"request\":\"permissions\"}", ASK_MS, &text, &err);
+    json_t *answer = error ? NULL : json_loads(text, 0, NULL);
+
+    *ret_is_restricted =
+        !json_is_true(json_object_get(json_object_get(answer, "result"), "read_all"));
+    json_decref(answer);
+    free(text);
+    return error;
+}
+
+/* Returns when the connection fails. ACLs can hide events from this process that its users may
+ * see; every second then counts as a change. */
+static void
+events_follow(struct mu_web_watch *watch, struct mu_connection *ipc)
+{
+    int64_t check_ms = 0;
+    bool is_restricted = false;
+    int error = 0;
+
+    while (!error || error == -ETIMEDOUT) {
+        struct mu_errbuf err = {0};
+        char *text = NULL;
+
+        if (!error || is_restricted) {
+            tell_change(watch, !error);
+        }
+        if (steady_ms() >= check_ms) {
+            if (sight_check(ipc, &is_restricted) < 0) {
+                return;
+            }
+            check_ms = steady_ms() + SIGHT_CHECK_MS;
+        }
+        error = mu_connection_next_event(ipc, is_restricted ? RETRY_MS : SIGHT_CHECK_MS, &text,
+                                         &err);
+        free(text);
+    }
+}
+
 /* Listens to events as long as there is a daemon. A refused subscription is repeated,
  * because a role can be assigned at any time. */
 static void *
@@ -146,16 +191,11 @@ listen_run(void *user)
         }
         if (!error) {
             reconnect(watch);
-        }
-        while (!error) {
-            free(text);
-            text = NULL;
-            tell_change(watch);
-            error = mu_connection_next_event(ipc, -1, &text, &err);
+            events_follow(watch, ipc);
         }
         free(text);
         mu_connection_close(ipc);
-        tell_change(watch);
+        tell_change(watch, true);
         pause_ms(RETRY_MS);
     }
     return NULL;
