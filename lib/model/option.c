@@ -29,6 +29,8 @@ static const struct mu_option options[] = {
 #include "model/option.def"
 };
 
+const char mu_option_device_actions[] = "reboot off on list monitor status";
+
 enum { OPTIONS_COUNT = sizeof(options) / sizeof(options[0]) };
 
 /* Tells whether 'name' is 'pattern' with an action in the place of its %s. */
@@ -50,7 +52,7 @@ is_for_action(const char *pattern, const char *name)
     }
     memcpy(action, name + before, length - before - after);
     action[length - before - after] = '\0';
-    return mu_names_is_among(action, "reboot off on list monitor status");
+    return mu_names_is_among(action, mu_option_device_actions);
 }
 
 bool

@@ -58,6 +58,9 @@ struct mu_option {
     bool is_for_clones; /* Without effect on what a clone is made of. */
 };
 
+/* The actions that %s in a name stands for, separated by spaces. */
+extern const char mu_option_device_actions[];
+
 /* Tells whether 'name' is the name of 'option', or its old one. */
 bool mu_option_is(const struct mu_option *option, const char *name);
 

@@ -137,19 +137,68 @@ is_set(const struct mu_doc_element *parameter, const char *flag)
     return value && strcmp(value, "1") == 0;
 }
 
-/* Whether the user must set it: a deprecated name has a successor, and the
- * cluster passes the action and the target to a fence agent. */
+/* The cluster passes the action and the target to a fence agent. */
+static bool
+parameter_is_automatic(const struct mu_doc_element *agent,
+                       const struct mu_doc_element *parameter)
+{
+    const char *type = mu_doc_get(agent, "name");
+    const char *name = mu_doc_get(parameter, "name");
+
+    return type && name && strncmp(type, "fence_", 6) == 0 &&
+           mu_names_is_among(name, "action plug port");
+}
+
+/* Whether the user must set it: a deprecated name has a successor. */
 static bool
 parameter_is_required(const struct mu_doc_element *agent,
                       const struct mu_doc_element *parameter)
 {
-    const char *type = mu_doc_get(agent, "name");
-    const char *name = mu_doc_get(parameter, "name");
-    bool is_passed = type && name && strncmp(type, "fence_", 6) == 0 &&
-                     mu_names_is_among(name, "action plug port");
-
     return is_set(parameter, "required") && !is_set(parameter, "deprecated") &&
-           !is_passed;
+           !parameter_is_automatic(agent, parameter);
+}
+
+static json_t *
+parameter_json(struct mu_tool *tool, const struct mu_doc_element *agent,
+               const struct mu_doc_element *one)
+{
+    const struct mu_doc_element *content = mu_doc_first_named(one, "content");
+    const struct mu_doc_element *option = content ? mu_doc_first_named(content, "option") : NULL;
+    const char *name = mu_doc_get(one, "name");
+    json_t *choices = json_array();
+
+    for (; option; option = mu_doc_next_named(option, "option")) {
+        if (mu_doc_get(option, "value")) {
+            (void)json_array_append_new(choices, json_string(mu_doc_get(option, "value")));
+        }
+    }
+    /* OCF 1.1 marks a deprecated parameter with an element, fence agents with an attribute. */
+    return json_pack(
+        "{s:s?, s:b, s:s?, s:s?, s:s, s:s, s:o, s:b, s:s?, s:b, s:b}", "name", name, "required",
+        parameter_is_required(agent, one), "type", content ? mu_doc_get(content, "type") : NULL,
+        "default", content ? mu_doc_get(content, "default") : NULL, "shortdesc",
+        one_line(tool, one, "shortdesc"), "longdesc", one_line(tool, one, "longdesc"), "choices",
+        choices, "deprecated", is_set(one, "deprecated") || mu_doc_first_named(one, "deprecated"),
+        "obsoletes", mu_doc_get(one, "obsoletes"), "secret",
+        name && mu_names_is_secret(name, strlen(name)), "automatic",
+        parameter_is_automatic(agent, one));
+}
+
+static json_t *
+actions_json(const struct mu_doc_element *agent)
+{
+    const struct mu_doc_element *list = mu_doc_first_named(agent, "actions");
+    const struct mu_doc_element *one = list ? mu_doc_first_named(list, "action") : NULL;
+    json_t *actions = json_array();
+
+    for (; one; one = mu_doc_next_named(one, "action")) {
+        (void)json_array_append_new(
+            actions, json_pack("{s:s?, s:s?, s:s?, s:s?, s:s?}", "name", mu_doc_get(one, "name"),
+                               "interval", mu_doc_get(one, "interval"), "timeout",
+                               mu_doc_get(one, "timeout"), "role", mu_doc_get(one, "role"), "depth",
+                               mu_doc_get(one, "depth")));
+    }
+    return actions;
 }
 
 static json_t *
@@ -162,23 +211,12 @@ info_json(struct mu_tool *tool, const struct mu_doc *doc)
     json_t *parameters = json_array();
 
     for (; one; one = mu_doc_next_named(one, "parameter")) {
-        const struct mu_doc_element *content =
-            mu_doc_first_named(one, "content");
-
-        (void)json_array_append_new(
-            parameters,
-            json_pack("{s:s?, s:b, s:s?, s:s?, s:s, s:s}", "name",
-                      mu_doc_get(one, "name"), "required",
-                      parameter_is_required(agent, one) ? 1 : 0, "type",
-                      content ? mu_doc_get(content, "type") : NULL, "default",
-                      content ? mu_doc_get(content, "default") : NULL,
-                      "shortdesc", one_line(tool, one, "shortdesc"), "longdesc",
-                      one_line(tool, one, "longdesc")));
+        (void)json_array_append_new(parameters, parameter_json(tool, agent, one));
     }
-    return json_pack("{s:s?, s:s, s:s, s:o}", "name", mu_doc_get(agent, "name"),
+    return json_pack("{s:s?, s:s, s:s, s:o, s:o}", "name", mu_doc_get(agent, "name"),
                      "shortdesc", one_line(tool, agent, "shortdesc"),
                      "longdesc", one_line(tool, agent, "longdesc"),
-                     "parameters", parameters);
+                     "parameters", parameters, "actions", actions_json(agent));
 }
 
 static void
