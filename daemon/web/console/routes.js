@@ -13,12 +13,17 @@ export const SECTIONS = {
   ],
   "Resources": [
     {path: "resource/:id", module: "operations/resource.js"},
+    {path: "resource/:id/edit", module: "resources/edit.js"},
+    {path: "new-resource", module: "resources/new.js"},
   ],
   "Nodes": [
   ],
   "Fencing": [
+    {path: "fencing", module: "resources/fencing.js"},
+    {path: "new-fence-device", module: "resources/new-device.js"},
   ],
   "Configuration": [
+    {path: "options", module: "resources/options.js", tab: "Options"},
   ],
   "Jobs": [
   ],

@@ -17,6 +17,19 @@ export class Form {
     this.error = null; /* Of the whole form. */
     this.numbers = new Map();
     this.checks = new Map();
+    this.multiline = new Set();
+    this.keysCount = 0;
+  }
+
+  /* A prefix for the names of a group of fields. */
+  newKey() {
+    return `part${++this.keysCount}`;
+  }
+
+  /* Draws the page, and moves the focus to a field. */
+  focus(name) {
+    drawNow();
+    document.getElementById(this.idOf(name))?.focus();
   }
 
   /* Names can come from agents, so they do not become IDs. */
@@ -27,7 +40,8 @@ export class Form {
 
   /* Options: type (of an <input>, or "textarea"), choices (values, or [value, label] pairs),
    * suggestions, placeholder, help, isRequired, check(value) (returns a problem or nothing),
-   * onChange(value). */
+   * onChange(value), onEnter() (instead of submitting), mayHaveLines (a text field grows into a
+   * textarea when lines are pasted or Shift+Enter is pressed). */
   field(name, label, options = {}) {
     const id = this.idOf(name);
     const error = this.errors.get(name);
@@ -41,6 +55,7 @@ export class Form {
         options.onChange?.(this.values[name]);
         redraw();
       },
+      ...this.keysOf(name, options),
     });
     const caption = el("label", {for: id}, label, options.isRequired && el("span", {"aria-hidden": "true"}, " *"));
     this.checks.set(name, options);
@@ -50,14 +65,41 @@ export class Form {
       options.help && el("p", {id: `${id}-help`, class: "dim help"}, options.help));
   }
 
-  control(name, {type, choices, suggestions, placeholder}, attributes) {
+  keysOf(name, {onEnter, mayHaveLines}) {
+    const insert = (event, text) => {
+      const {value, selectionStart, selectionEnd, tagName} = event.target;
+      if (tagName !== "INPUT" || !mayHaveLines) return;
+      event.preventDefault();
+      this.values[name] = value.slice(0, selectionStart) + text + value.slice(selectionEnd);
+      this.focus(name);
+      document.activeElement.setSelectionRange(selectionStart + text.length, selectionStart + text.length);
+    };
+    return {
+      onpaste: event => {
+        const text = event.clipboardData.getData("text");
+        if (text.trim().includes("\n")) insert(event, text);
+      },
+      onkeydown: event => {
+        if (event.key !== "Enter") return;
+        if (event.shiftKey) insert(event, "\n");
+        if (!onEnter) return;
+        event.preventDefault();
+        onEnter();
+        redraw();
+      },
+    };
+  }
+
+  control(name, {type, choices, suggestions, placeholder, mayHaveLines}, attributes) {
     const value = this.values[name] ?? "";
+    /* An <input> would drop the line breaks. The field then stays a textarea, to keep the focus. */
+    if (mayHaveLines && /[\r\n]/.test(value)) this.multiline.add(name);
     const option = choice => el("option", {value: [choice].flat()[0]}, [choice].flat().at(-1));
     if (type === "checkbox") return el("input", {...attributes, type, checked: Boolean(value)});
     if (choices) return el("select", {...attributes, value}, choices.map(option));
     const text = {...attributes, value, placeholder, spellcheck: "false", autocapitalize: "none",
                   autocomplete: type === "password" ? "new-password" : "off"};
-    if (type === "textarea") return el("textarea", {...text, rows: 6});
+    if (type === "textarea" || this.multiline.has(name)) return el("textarea", {...text, rows: 6});
     return [el("input", {...text, type, list: suggestions && `${attributes.id}-list`}),
             suggestions && el("datalist", {id: `${attributes.id}-list`}, suggestions.map(option))];
   }

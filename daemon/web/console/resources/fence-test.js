@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fence test: runs "muster fence check", which only queries devices, and shows its findings.
+ *
+ * Invariant: a device that no node has queried is shown as not tested, never as working. */
+
+import {read} from "../core/api.js";
+import {openDialog} from "../core/dialog.js";
+import {el} from "../core/dom.js";
+import {briefly, count, sentence} from "../core/format.js";
+import {redraw} from "../core/state.js";
+import {loaded, pager, stateMark, table} from "../core/widgets.js";
+
+const faultOf = way => !way.good ? way.text
+  : [way.lease?.problem, ...way.lease?.missing?.map(text => `missing: ${text}`) ?? []].filter(Boolean).join("; ");
+
+/* One row for each node and device; the failures first. */
+function rowsOf(nodes, device) {
+  return nodes.flatMap(({node, devices, hint}) => devices.length || device
+    ? devices.filter(way => !device || way.device === device).map(way => ({...way, node, fault: faultOf(way)}))
+    : [{node, fault: hint ?? "no fence device was found for this node"}],
+  ).sort((a, b) => Boolean(b.fault) - Boolean(a.fault));
+}
+
+function verdictOf(rows, device) {
+  const failed = rows.filter(row => row.fault).length;
+  if (!rows.length) {
+    return ["warn", "?", `Not tested: no node uses ${device}. Check that the device is started, that its host list or map ` +
+      "names a node, and that the fencing levels include it."];
+  }
+  return failed ? ["bad", "✗", `Failed: ${failed} of ${count(rows.length, "check")}.`]
+    : ["good", "✓", `Passed: ${count(rows.length, "check")}.`];
+}
+
+const drawRows = rows => table("Test results", ["Node", "Device", "Checked from", "Result"], rows.map(row => ({cells: [
+  row.node, row.device, row.by,
+  stateMark(row.fault ? ["bad", "✗", sentence(row.fault)] : ["good", "✓", row.lease ? "Armed" : `Responds; power is ${row.state}`]),
+]})));
+
+/* Tests one device, or all if 'device' is null. */
+export function testFencing(device) {
+  const test = {};
+  const page = pager(20);
+  const draw = ({nodes}) => {
+    const rows = rowsOf(nodes, device);
+    const exposed = nodes.filter(one => !one.can_be_fenced).map(one => one.node);
+    return [el("p", null, el("strong", null, stateMark(verdictOf(rows, device)))),
+            rows.length > 0 && page(rows, drawRows),
+            exposed.length > 0 && el("p", {class: "bad"}, `Cannot be fenced now: ${briefly(exposed)}.`)];
+  };
+  openDialog(device ? `Test ${device}` : "Test fencing", () => [
+    el("p", {class: "dim"}, "The test asks the devices for the power state of their nodes. It powers nothing off."),
+    el("div", {id: "fence-test", class: "stack", role: "status"}, loaded(test, draw)),
+  ]);
+  read("fence-check").then(value => { test.value = value; }, error => { test.error = error; }).finally(redraw);
+}
