@@ -22,6 +22,7 @@ enum kind {
     KIND_KEYWORD, /* Two arguments: the key, then a name. */
     KIND_VALUE,   /* Any text, as the value of an option. */
     KIND_VALUES,  /* An array of them; the option is repeated. */
+    KIND_TEXT,    /* Any text, as the last argument; 'option' precedes it and ends the options. */
     KIND_FLAG,
     KIND_INPUT, /* Text for standard input. */
 };
@@ -48,6 +49,7 @@ struct row {
 #define KEYWORD(name) {.key = (name), .kind = KIND_KEYWORD}
 #define VALUE(name, word) {.key = (name), .kind = KIND_VALUE, .option = (word)}
 #define VALUES(name, word) {.key = (name), .kind = KIND_VALUES, .option = (word)}
+#define TEXT(name, words) {.key = (name), .kind = KIND_TEXT, .is_required = true, .option = (words)}
 #define FLAG(name, word) {.key = (name), .kind = KIND_FLAG, .option = (word)}
 #define INPUT(name) {.key = (name), .kind = KIND_INPUT, .is_required = true}
 #define ACTION(verb, effect, command, ...) {verb, EFFECT_##effect, command, {__VA_ARGS__}},
@@ -138,6 +140,9 @@ add_field(struct mu_web_action *action, const struct field *field, const json_t 
     case KIND_INPUT:
         action->input = json_string_value(value);
         return action->input != NULL;
+    case KIND_TEXT:
+        return json_string_length(value) > 0 && add_words(action, field->option) &&
+               add_word(action, json_string_value(value));
     case KIND_NAMES:
     case KIND_VALUES:
         for (size_t i = 0; i < json_array_size(value); i++) {
@@ -162,7 +167,7 @@ is_declared(const struct row *row, const char *key)
             return true;
         }
     }
-    return strcmp(key, "do") == 0 || strcmp(key, "preview") == 0 ||
+    return strcmp(key, "do") == 0 || strcmp(key, "preview") == 0 || strcmp(key, "nonce") == 0 ||
            (row->effect == EFFECT_CHANGE &&
             (strcmp(key, "message") == 0 || strcmp(key, revision_field.key) == 0));
 }
@@ -207,7 +212,12 @@ static const char *
 add_arguments(struct mu_web_action *action, const struct row *row, const json_t *request)
 {
     bool is_preview = !json_is_false(json_object_get(request, "preview"));
+    const json_t *nonce = json_object_get(request, "nonce");
 
+    if (nonce && !json_is_null(nonce) && !json_is_string(nonce)) {
+        return "nonce";
+    }
+    action->nonce = is_preview ? NULL : json_string_value(nonce);
     if (!add_words(action, "--format json") ||
         (row->effect != EFFECT_READ && !add_word(action, is_preview ? "--dry-run" : "--yes"))) {
         return "do";

@@ -24,6 +24,7 @@ struct mu_web_action {
     const char *words[MU_WEB_RUN_WORDS_MAX + 1]; /* Arguments of muster; null-terminated. */
     unsigned words_count;
     const char *input; /* For standard input, or null; borrowed from the request. */
+    const char *nonce; /* Must be claimed first (nonce.h); or null. Borrowed from the request. */
     char text[MU_WEB_ACTION_TEXT_SIZE]; /* Storage of 'words'. */
     size_t text_size;
 };

@@ -27,6 +27,7 @@
 #include "client/connection.h"
 #include "daemon/web/account.h"
 #include "daemon/web/action.h"
+#include "daemon/web/nonce.h"
 #include "daemon/web/run.h"
 #include "sys/frame.h"
 #include "sys/spawn.h"
@@ -48,6 +49,8 @@ static const char denied[] = "incorrect user name or password, or access "
 
 /* The request that is being read: each process has one at a time. */
 static char request_text[REQUEST_SIZE_MAX + 1];
+
+static struct mu_web_nonces *nonces;
 
 /* ---- Frames ------------------------------------------------------------------- */
 
@@ -176,6 +179,9 @@ act(int fd, json_t *request)
     json_t *said;
     int error = mu_web_action_read(request, &action, &err);
 
+    if (!error && action.nonce) {
+        error = mu_web_nonces_claim(nonces, action.nonce, &err);
+    }
     if (error) {
         return refuse(fd, error, err.text);
     }
@@ -300,7 +306,8 @@ main(int argc, char **argv)
     }
     (void)alarm(LOGIN_S);
     (void)!chdir("/"); /* It only keeps a folder free. */
-    if (log_in(&account) < 0) {
+    nonces = mu_web_nonces_new();
+    if (!nonces || log_in(&account) < 0) {
         return 0;
     }
     (void)alarm(0);

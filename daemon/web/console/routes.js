@@ -26,6 +26,11 @@ export const SECTIONS = {
     {path: "options", module: "resources/options.js", tab: "Options"},
   ],
   "Jobs": [
+    {path: "jobs", module: "jobs/list.js", tab: "Jobs"},
+    {path: "schedules", module: "jobs/schedules.js", tab: "Schedules"},
+    {path: "job/:id", module: "jobs/job.js"},
+    {path: "new-job", module: "jobs/submit.js"},
+    {path: "new-schedule", module: "jobs/new-schedule.js"},
   ],
   "History": [
   ],

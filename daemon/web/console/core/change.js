@@ -13,13 +13,14 @@ import {refreshStatus} from "./live.js";
 import {drawNow, state} from "./state.js";
 import {button, difference, failure} from "./widgets.js";
 
-function drawPreview({answer, remarks}) {
+function drawPreview({answer, remarks}, describe) {
   const plan = answer?.plan;
   const steps = plan?.actions.filter(action => action.node && !action.interval) ?? [];
   const warnings = [...plan?.warnings.map(one => one.text ?? one) ?? [], answer?.alarm, ...remarks];
   return el("div", {class: "stack", id: "plan"},
     plan && el("ul", null, plan.services.length ? plan.services.map(one => el("li", null, one.text))
                                                 : el("li", null, "No resource is interrupted.")),
+    describe?.(answer),
     warnings.filter(text => text).map(text => el("p", {class: "warn"}, sentence(text))),
     answer?.difference && difference(answer.difference),
     steps.length > 0 && el("details", null, el("summary", null, count(steps.length, "action")),
@@ -39,8 +40,9 @@ async function succeed(request) {
  * request      the action, or an async function that returns it
  * message      the reason to record if the user gives none; false if the action takes none
  * confirm      a name that the user must type first
+ * describe     draws more of the answer to the preview
  * onRejected   gets the error if the preview fails; the dialog then closes instead of showing it */
-export function propose(title, request, {message, confirm, onRejected} = {}) {
+export function propose(title, request, {message, confirm, describe, onRejected} = {}) {
   const form = new Form();
   const change = {action: null, preview: null, result: null, error: null, progress: "Planning …"};
   const show = (fields, selector) => {
@@ -65,7 +67,7 @@ export function propose(title, request, {message, confirm, onRejected} = {}) {
     el("p", {id: "outcome", role: "status", class: change.result ? "good" : "dim"},
       change.result ? `Done: ${change.result.answer?.text || change.result.remarks.join(" ") || "as planned"}` : change.progress),
     change.error && failure(change.error),
-    change.preview && !change.result && drawPreview(change.preview),
+    change.preview && !change.result && drawPreview(change.preview, describe),
     change.preview && !change.progress && !change.result && !change.error && form.draw(
       {submit: "Apply", onSubmit: apply, controls: button("Cancel", () => dialog.close())},
       confirm && form.field("confirm", `Type ${confirm} to confirm`,

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Submit: the form for a new job.
+ *
+ * Invariant: one form submits at most one job. All of its requests have the same nonce, so neither
+ * the user nor the browser can repeat a submission whose response was lost. */
+
+import {may} from "../core/access.js";
+import {ask, credentials} from "../core/api.js";
+import {propose} from "../core/change.js";
+import {el} from "../core/dom.js";
+import {Form} from "../core/form.js";
+import {query, state} from "../core/state.js";
+import {go, heading, linkButton} from "../core/widgets.js";
+import {drawJobsPreview, newNonce} from "./common.js";
+
+/* Fields that are named after their option of "muster job submit". */
+const OPTIONS = ["name", "array", "node", "queue", "limit", "retries", "at"];
+
+function requestOf(values, nonce) {
+  const text = values.command.trim();
+  const isScript = text.includes("\n") || text.startsWith("#!");
+  const request = {
+    ...isScript ? {do: "job-submit", script: `${text}\n`} : {do: "job-run", command: text},
+    ...Object.fromEntries(OPTIONS.map(name => [name, values[name]?.trim() || null])),
+    need: values.need?.split(/[\s,]+/).filter(Boolean), once: Boolean(values.once), hold: Boolean(values.hold), nonce,
+  };
+  /* The default would be the name of the shell. */
+  request.name ??= isScript ? "script" : text.split(/\s/)[0].split("/").at(-1).slice(0, 40) || null;
+  return request;
+}
+
+/* An error of the command names the option. */
+const fieldOf = ({message}) => /(?:for |option ")--([a-z]+)/.exec(message)?.[1] ?? /\b(name|queue|need|array|limit)\b/.exec(message)?.[1] ??
+  (/\b(script|command) /.test(message) ? "command" : null);
+
+const choices = (none, names) => [["", none], ...names];
+
+export default function open() {
+  const form = new Form();
+  const nonce = newNonce();
+  let isProposing = false;
+  let login = null; /* In which the nonce was last used; another one does not know it. */
+
+  const onSubmit = async values => {
+    if (isProposing) return;
+    const previous = login;
+    login = JSON.stringify(credentials());
+    if (previous && previous !== login) {
+      return form.reject("you have logged in again, and the job may have been submitted before that; " +
+                         "check the list of jobs, then choose Preview again");
+    }
+    isProposing = true;
+    const result = await propose("Submit job", requestOf(values, nonce), {
+      message: false, describe: drawJobsPreview, onRejected: error => form.reject(error.message, fieldOf(error))});
+    isProposing = false;
+    if (result) go("job", result.answer.id);
+  };
+
+  const drawForm = () => {
+    const queues = query("queues", () => ask("jobs", {above: Number.MAX_SAFE_INTEGER}), {refresh: "revision"}).value?.queues ?? [];
+    return form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "jobs")},
+      form.field("command", "Command or script", {type: "textarea", isRequired: true, check: text => !text.trim() && "this field is required",
+        help: `Runs as ${state.me.user} in the home directory, with /bin/sh unless the first line is a #! line.`}),
+      el("div", {class: "job-fields"},
+        form.field("name", "Name", {help: "Shown in the list of jobs."}),
+        form.field("array", "Array", {placeholder: "one task",
+          help: "1-500%20 runs 500 tasks, 20 at a time. Each has its index in $MUSTER_JOB_TASK."}),
+        form.field("node", "Node", {choices: choices("Any node", state.status.nodes.map(node => node.name))}),
+        queues.length > 0 && form.field("queue", "Queue", {choices: choices("No queue", queues.map(queue => queue.name))})),
+      el("details", null, el("summary", null, "More options"), el("div", {class: "job-fields"},
+        form.field("need", "Needs", {placeholder: "cpu=1", help: "For each task, such as cpu=2 memory=4G."}),
+        form.field("limit", "Time limit", {placeholder: "none", help: "For each task, such as 30m or 2h."}),
+        form.field("retries", "Retries", {placeholder: "0", help: "How often a failed task is retried."}),
+        form.field("at", "Start time", {placeholder: "now", help: "2h from now, or 22:00 in the node's time zone."}),
+        form.field("once", "Never start a task twice", {type: "checkbox", help: "If its node fails, the task is lost instead of restarted."}),
+        form.field("hold", "Hold until released", {type: "checkbox"}))));
+  };
+
+  return () => [heading("New job"), el("section", {class: "card job-form"}, may("jobs") ? drawForm()
+    : state.permissions && el("p", null, "You may not submit jobs. Ask an administrator to add you to the group muster."))];
+}
