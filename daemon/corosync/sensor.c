@@ -77,6 +77,46 @@ device_read(cmap_handle_t map, const struct votequorum_info *own)
                      "votes", (json_int_t)votes);
 }
 
+/* Returns the addresses of the node at 'position' of the nodelist, one for each link. */
+static json_t *
+addresses_read(cmap_handle_t map, unsigned position)
+{
+    json_t *addresses = json_array();
+
+    for (unsigned i = 0; i < LINKS_COUNT_MAX; i++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        json_t *address;
+
+        (void)mu_text_format(key, sizeof(key), "nodelist.node.%u.ring%u_addr", position, i);
+        address = string_get(map, key, NULL);
+        if (address) {
+            (void)json_array_append_new(addresses, address);
+        }
+    }
+    return addresses;
+}
+
+/* 'nodes' has the order of 'ring', which is not that of the nodelist. */
+static void
+addresses_add(cmap_handle_t map, const struct mu_ring_map *ring, json_t *nodes)
+{
+    for (unsigned position = 0; position < ring->nodes_count; position++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        uint32_t id;
+
+        (void)mu_text_format(key, sizeof(key), "nodelist.node.%u.nodeid", position);
+        if (cmap_get_uint32(map, key, &id) != CS_OK) {
+            continue;
+        }
+        for (uint32_t i = 0; i < ring->nodes_count; i++) {
+            if (ring->nodes[i].id == id) {
+                (void)json_object_set_new(json_array_get(nodes, i), "addresses",
+                                          addresses_read(map, position));
+            }
+        }
+    }
+}
+
 static json_t *
 nodes_read(const struct connection *connection)
 {
@@ -102,6 +142,7 @@ nodes_read(const struct connection *connection)
                       is_member &&
                           (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE)));
     }
+    addresses_add(connection->map, &map, nodes);
     mu_ring_map_done(&map);
     return nodes;
 }
