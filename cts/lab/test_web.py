@@ -13,7 +13,7 @@ import time
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, f"{HERE}/../web"]
-from browser import Browser  # noqa: E402
+from console_lab import PASSWORD, Console, serve  # noqa: E402
 from exporter import OF_CONFIGURATION, OF_COROSYNC, labels_of  # noqa: E402
 from lab import DUMMY, SKIPPED, LabTest, run_tests  # noqa: E402
 
@@ -45,23 +45,8 @@ SOCKET = "/run/muster/musterd.sock"
 # The first may change, the second look, the third does not belong here, and a role keeps
 # the last from what his group would let him do.
 PEOPLE = {"anna": "muster", "bert": "muster-view", "eve": "users", "carl": "muster"}
-PASSWORD = "correct horse"
 PAGE = "https://10.77.0.2:7630/"
 OPEN = "http://10.77.0.2:9664"
-# systemd does this where it runs.
-SERVE = """
-web=$(command -v muster-web)
-setsid systemd-socket-activate --accept --inetd -l /run/muster-web-login.sock \
-    "${web%/sbin/*}/libexec/muster/muster-web-login" >/var/log/web-login.log 2>&1 </dev/null &
-until [ -S /run/muster-web-login.sock ]; do sleep 0.05; done
-chown muster-web /run/muster-web-login.sock
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node2 \
-    -keyout /run/key.pem -out /run/page.pem 2>/dev/null
-chown muster-web /run/key.pem
-setsid setpriv --reuid=muster-web --regid=muster-view --clear-groups --no-new-privs \
-    --bounding-set=-all "$web" --page 0.0.0.0:7630 --certificate /run/page.pem \
-    --key /run/key.pem --metrics 0.0.0.0:9664 >/var/log/web.log 2>&1 </dev/null &
-"""
 
 
 class Web(LabTest):
@@ -69,14 +54,7 @@ class Web(LabTest):
 
     @classmethod
     def prepare_lab(cls):
-        script = "for g in muster muster-view; do getent group $g || groupadd -r $g; done\n" \
-            "useradd -r -g muster-view muster-web\n"
-        for name, group in PEOPLE.items():
-            script += f"useradd -g {group} {name}; echo '{name}:{PASSWORD}' | chpasswd\n"
-        cls.lab.shell("node2", script)
-        with open(f"{HERE}/../../daemon/web/pam/muster-web", encoding="utf-8") as file:
-            cls.lab.write("node2", "/etc/pam.d/muster-web", file.read())
-        cls.lab.shell("node2", SERVE)
+        serve(cls.lab, "node2", PEOPLE)
 
     def get(self, path):
         """The status and the text of what needs no login."""
@@ -91,17 +69,7 @@ class Web(LabTest):
 
     def leave(self, browser):
         browser.click("#leave")
-        browser.wait("!document.querySelector('#login').hidden")
-
-    def picture(self, browser, name):
-        """For people who want to see what the test has seen."""
-        folder = os.environ.get("MUSTER_PICTURES")
-        for size, is_dark in ((1400, False), (1400, True), (390, False), (390, True)):
-            if folder:
-                browser.look(size, 900, is_dark)
-                browser.picture(f"{folder}/{name}-{size}-{'dark' if is_dark else 'light'}.png",
-                                is_whole=not browser.value("document.querySelector('dialog').open"))
-        browser.look(1400, 900, False)
+        browser.wait("document.activeElement.name == 'user'")
 
     def api(self, path, *options, source=2):
         """The status and the JSON of a request from 127.0.0.'source' on the node."""
@@ -179,9 +147,7 @@ class Web(LabTest):
         self.good("configure", "load", "update", "-", text=CONFIGURATION)
         self.good("node", "attribute", "node1", "set", "rack", "7")
         self.settle()
-        browser = self.enterContext(Browser(
-            "--ignore-certificate-errors",
-            place=lambda command: self.lab.command_in("client", command)))
+        browser = self.enterContext(Console(self.lab, PAGE))
 
         self.lab.wait(lambda: self.get("/health/local")[0] == 200, "node2 is healthy", 30)
         self.assertEqual(self.get("/health/node1?resource=web")[0], 200)
@@ -203,23 +169,21 @@ class Web(LabTest):
         self.enter(browser, "bert")
         browser.wait_text("#services", "mail")
         browser.click("#services [data-name=mail]")
-        browser.wait_text("#panel", "read-only access")
-        browser.press("Escape", 27)
+        browser.wait_text("#state", "read-only access")
         self.leave(browser)
 
         # A role has the last word.
         self.enter(browser, "carl")
         browser.click("#services [data-name=mail]")
         browser.wait_text("#why", "mail")
-        browser.click("[data-do=stop]")
-        browser.click("#apply")
-        browser.wait_text("#outcome", 'user "carl" may not')
-        browser.press("Escape", 27)
+        browser.wait_text("#state", "read-only access")
+        self.assertIn('user "carl" may not', browser.evaluate(
+            "core/api.js", "run({do: 'stop', resource: 'mail', preview: false}).then(one => one.answer.error)"))
         self.leave(browser)
 
         self.enter(browser, "anna")
         browser.wait_text("#health", "Healthy")
-        self.picture(browser, "well")
+        browser.pictures("well")
         self.move_mail(browser)
         self.lose_node(browser)
 
@@ -228,15 +192,14 @@ class Web(LabTest):
         target = next(node for node in ("node2", "node3") if node != at)
         browser.click("#services [data-name=mail]")
         browser.wait_text("#why", "mail")
-        browser.wait("!!document.querySelector('#to')")
-        browser.value(f"document.querySelector('#to').value = '{target}'")
-        browser.click("[data-do=move]")
+        browser.choose("Move")
+        browser.fill("Move to", target)
+        browser.choose("Preview")
         browser.wait_text("#plan", f"{at} to {target}")
-        self.picture(browser, "plan")
+        browser.pictures("plan")
         self.assertEqual(self.resource("mail")["nodes"], [at])
-        browser.click("#apply")
-        browser.wait_text("#outcome", "Done")
-        browser.press("Escape", 27)
+        browser.apply()
+        browser.go("")
         browser.wait("[...document.querySelectorAll('#services .service')].some(row =>"
                      f" row.innerText.startsWith('mail') && row.innerText.includes('{target}'))")
 
@@ -246,11 +209,11 @@ class Web(LabTest):
         browser.wait_text("#failovers", "node1 was lost")
         browser.wait_text("#failovers", "fence node1")
         browser.wait_text("#problems", "node1")
-        self.picture(browser, "lost")
+        browser.pictures("lost")
         browser.click("#services [data-name=web]")
         browser.wait_text("#why", "node1")
         browser.wait_text("#why", "offline")
-        self.picture(browser, "why")
+        browser.pictures("why")
         self.assertEqual(self.get("/health/node1?resource=web")[0], 503)
         self.assertEqual(browser.nameless(), [])
 

@@ -68,11 +68,11 @@ def serve(lab: Any, node: str, users: dict[str, str] | None = None) -> str:
 
 
 class Console(Browser):
-    """A browser on the lab's client."""
+    """A browser on the lab's client; without a lab, on this machine."""
 
     def __init__(self, lab: Any, address: str) -> None:
         super().__init__("--ignore-certificate-errors",
-                         place=lambda command: lab.command_in("client", command))
+                         place=lab and (lambda command: lab.command_in("client", command)))
         self.address = address
         self.send("Page.addScriptToEvaluateOnNewDocument", source=WATCH)
         self.look(1400, 900, False)
@@ -112,6 +112,11 @@ class Console(Browser):
             self.value("document.activeElement.select()")
             self.press("Backspace", 8)
             self.type(value)
+
+    def evaluate(self, path: str, call: str) -> Any:
+        """The result of a call such as "call('/api/status')" in a module of the console."""
+        return self.value(f"import(new URL({json.dumps(path)}, document.querySelector('script[type=module]').src))"
+                          f".then(module => module.{call})")
 
     def has(self, text: str) -> bool:
         """Whether there is a button or link with this text now."""

@@ -3,17 +3,20 @@
 """What people see on the page, and do there, in a browser before a cluster that is
 played."""
 
+import json
 import os
 import re
 import shutil
+import signal
 import sys
+import threading
 import unittest
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
-from browser import Browser  # noqa: E402
-from cluster import PASSWORD, Cluster, example, large  # noqa: E402
+from cluster import PASSWORD, Cluster, example, generate, large  # noqa: E402
+from console_lab import Console  # noqa: E402
 
 SKIPPED = 77
 PROGRAM = "daemon/web/muster-web"
@@ -25,7 +28,7 @@ PLAN = {"plan": {"actions": [{"task": "stop", "resource": "cache", "node": "alph
                               "interval": 0, "cause": "an operator moves it"}],
                  "services": [{"text": "cache: down for 2 s (alpha to beta)"}],
                  "warnings": []}, "alarm": "after it no node may be lost"}
-ROWS = """[...document.querySelectorAll("#services .service")].map(row =>
+ROWS = """[...document.querySelectorAll("%s .service")].map(row =>
     [row.querySelector(".name").innerText, row.querySelector(".state").lastChild.data])"""
 
 
@@ -41,7 +44,7 @@ class Page(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.browser = cls.enterClassContext(Browser())
+        cls.browser = cls.enterClassContext(Console(None, ""))
 
     def cluster(self, status):
         cluster = self.enterContext(Cluster(status, program=PROGRAM))
@@ -65,7 +68,9 @@ class Page(unittest.TestCase):
                               text, re.M)
             cluster = self.cluster(example(name))
             self.enter(cluster)
-            self.assertEqual(self.browser.value(ROWS), [list(row) for row in told], name)
+            for place, is_device in (("#services", False), ("#devices", True)):
+                self.assertEqual(self.browser.value(ROWS % place),
+                                 [list(row) for row in told if row[0].startswith("ipmi") == is_device], name)
             self.assertEqual(self.browser.nameless(), [], name)
 
     def test_text_stays_text(self):
@@ -87,18 +92,18 @@ class Page(unittest.TestCase):
     def test_plan_comes_first(self):
         """A service is moved by keyboard alone: first to look, then for real."""
         browser, cluster = self.browser, self.cluster(example("degraded"))
-        with cluster.hello_lock:  # The permissions arrive after the page is drawn.
-            self.enter(cluster)
-            browser.value("document.querySelector('#services [data-name=cache]').focus()")
-            browser.press("Enter", 13, "\r")
-            browser.wait_text("#why", "because it runs there")
-            self.assertNotIn("read-only access", browser.read("#panel"))
-        browser.wait("!!document.querySelector('[data-do=move]')")
-        browser.value("document.querySelector('[data-do=move]').focus()")
+        cluster.answers["permissions"] = None  # They arrive after the page is drawn.
+        self.enter(cluster)
+        browser.value("document.querySelector('#services [data-name=cache]').focus()")
         browser.press("Enter", 13, "\r")
+        browser.wait_text("#why", "because it runs there")
+        self.assertNotIn("read-only access", browser.read("#state"))
+        del cluster.answers["permissions"]
+        browser.choose("Move")
+        browser.choose("Preview")
         browser.wait_text("#plan", "cache: down for 2 s")
         browser.wait_text("#plan", "After it no node may be lost")
-        browser.wait("document.activeElement.id == 'apply'")
+        browser.focus("button", "Apply")
         self.assertEqual([one["preview"] for one in cluster.asked if one["do"] == "move"],
                          [True])
         browser.press("Enter", 13, "\r")
@@ -106,8 +111,8 @@ class Page(unittest.TestCase):
         self.assertEqual([one["preview"] for one in cluster.asked if one["do"] == "move"],
                          [True, False])
         browser.press("Escape", 27)
-        browser.wait("!document.querySelector('#panel').open")
-        self.assertEqual(browser.value("document.activeElement.dataset.name"), "cache")
+        browser.wait("!document.querySelector('dialog')")
+        self.assertEqual(browser.value("document.activeElement.textContent"), "Move")
 
     def test_changes_come_by_themselves(self):
         browser, cluster = self.browser, self.cluster(example("healthy"))
@@ -123,9 +128,10 @@ class Page(unittest.TestCase):
         failover = {"id": "f", "node": "gamma", "lost": cluster.status["now"], "lost_ms": 1,
                     "settled_after_ms": None, "steps": []}
         cluster.history["failovers"] = [failover]
-        cluster.timelines["f"] = failover
+        asked = threading.Event()
+        cluster.answers["timeline"] = lambda _: (dict(failover), asked.set())[0]
         self.enter(cluster)
-        browser.wait("timelines.has('f')")
+        self.assertTrue(asked.wait(60))
         browser.wait_text("#failovers", "Recovery is in progress")
         self.assertEqual(browser.value("document.querySelectorAll('.picture').length"), 0)
         failover["fence_done_after_ms"] = 300
@@ -149,8 +155,81 @@ class Page(unittest.TestCase):
         cluster.may_change = False
         self.enter(cluster)
         browser.click("#services [data-name=cache]")
-        browser.wait_text("#panel", "read-only access")
-        self.assertEqual(browser.value("document.querySelectorAll('[data-do]').length"), 0)
+        browser.wait_text("#state", "read-only access")
+        self.assertEqual(browser.value("document.querySelectorAll('#page main button').length"), 0)
+
+    def test_stale_page_says_why_and_recovers(self):
+        browser, cluster = self.browser, self.cluster(example("healthy"))
+        cluster.status["cluster"]["local"] = "node1"
+        self.enter(cluster)
+        answer = threading.Event()
+        self.addCleanup(answer.set)
+        cluster.answers["status"] = lambda _: answer.wait(120) and cluster.status
+        self.expect_stale('No response from musterd on node "node1"')
+        answer.set()
+        browser.wait_text("#health", "Healthy")
+
+        cluster.process.send_signal(signal.SIGSTOP)  # Like a power cut, this closes no connection.
+        self.addCleanup(cluster.process.send_signal, signal.SIGCONT)
+        self.expect_stale('No response from node "node1"')
+        cluster.process.send_signal(signal.SIGCONT)
+        browser.wait_text("#health", "Healthy")
+
+        cluster.status["cluster"]["quorate"] = False
+        cluster.tell()
+        self.expect_stale('no quorum on node "node1"')
+        self.assertEqual(cluster.asked, [])
+
+    def expect_stale(self, cause):
+        self.browser.wait_text("#stale", cause)
+        self.assertNotIn("ealthy", self.browser.read("#page"))
+        self.assertIn("Nothing was changed", self.browser.evaluate(
+            "core/api.js", "run({do: 'stop', resource: 'web', preview: false}).catch(error => error.message)"))
+
+    def test_page_that_did_not_run_is_not_stale(self):
+        """A blocked page stands for a suspended laptop: its timer fires before the heartbeats are read."""
+        browser = self.browser
+        self.enter(self.cluster(example("healthy")))
+        self.assertFalse(browser.value("""new Promise(done => {
+            new MutationObserver(() => document.querySelector("#stale") && done(true))
+                .observe(document.body, {childList: true, subtree: true});
+            for (const end = Date.now() + 3600; Date.now() < end;);
+            setTimeout(() => done(false), 600); })"""))
+
+    def test_links_to_other_nodes(self):
+        self.enter(self.cluster(example("healthy")))
+        status = {"nodes": [{"name": "a"}, {"name": "b"}, {"name": "far", "kind": "remote"}],
+                  "cluster": {"local": "a", "votes": {"nodes": [
+                      {"name": "a", "addresses": ["10.0.0.1", "fd00::1"]},
+                      {"name": "b", "addresses": ["10.0.0.2", "fd00::2"]}]}}}
+        for host, expected in {"a": ["b"], "a.example.org": ["b.example.org"], "10.0.0.1": ["10.0.0.2"],
+                               "[fd00::1]": ["[fd00::2]"], "192.0.2.1": ["10.0.0.2", "b"],
+                               "vip.example.org": ["b.example.org", "10.0.0.2"]}.items():
+            call = f"peersOf({json.dumps(status)}, 'https://{host}:99/#/nodes').flatMap(one => one.urls.map(String))"
+            self.assertEqual(self.browser.evaluate("core/peers.js", call),
+                             [f"https://{one}:99/#/nodes" for one in expected])
+
+    def test_large_cluster_draws_few_elements(self):
+        browser, cluster = self.browser, self.cluster(generate(200, RESOURCES_COUNT)[0])
+        cluster.status["resources"][-1].update(failed=True, state="failed")
+        self.enter(cluster)
+        browser.wait_text("#services", f"service-{RESOURCES_COUNT - 1}")
+        for path in ("", "resources", "nodes"):
+            browser.go(path)
+            browser.pictures(f"large-{path}")
+            self.assertLess(browser.value("document.querySelectorAll('#page *').length"), 1500, path)
+
+    def test_failed_check_is_not_a_clean_result(self):
+        browser, cluster = self.browser, self.cluster(example("healthy"))
+        cluster.deeds["check"] = lambda _: (0, {"findings": [], "nodes": {"node1": {}, "node2": {}, "node3": None}}, "")
+        self.enter(cluster)
+        browser.go("checks")
+        browser.wait_text("#check", "No findings")
+        browser.wait_text("#check", "Not checked: node3")
+        cluster.deeds["check"] = lambda _: (1, {"error": "<b>timed out</b>"}, "")
+        browser.choose("Run again")
+        browser.wait_text("#page", "result is unknown: <b>timed out</b>")
+        self.assertNotIn("No findings", browser.read("#page"))
 
     def test_door(self):
         """Without a login there is nothing; with one, only for the page itself."""
@@ -184,7 +263,7 @@ class Page(unittest.TestCase):
         browser.wait("document.activeElement.name == 'user'")
         browser.type("anna")
         browser.press("Tab", 9)
-        self.assertEqual(browser.value("ask('/api/status').catch(error => error.message)"),
+        self.assertEqual(browser.evaluate("core/api.js", "call('/api/status').catch(error => error.message)"),
                          "authentication required")
         self.assertEqual(browser.value("document.activeElement.name"), "password")
 
@@ -202,7 +281,7 @@ class Page(unittest.TestCase):
         browser, cluster = self.browser, self.cluster(large(RESOURCES_COUNT))
         self.enter(cluster)
         for _ in range(20):
-            browser.value("ask('/api/status').then(() => ask('/api/history')).then(() => 1)")
+            browser.evaluate("core/api.js", "call('/api/status').then(() => module.call('/api/history')).then(() => 1)")
         with open(f"/proc/{cluster.process.pid}/status", encoding="ascii") as file:
             peak = int(re.search(r"VmHWM:\s+(\d+)", file.read()).group(1))
         print(f"{RESOURCES_COUNT} services: at most {peak} KiB", flush=True)

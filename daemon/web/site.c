@@ -20,7 +20,7 @@ enum {
     LOGINS_PER_MINUTE = 5,
     REQUESTS_BURST = 600, /* Of one user, who might have several tabs open. */
     REQUESTS_PER_MINUTE = 6000,
-    TICK_MS = 15 * 1000, /* So often a silent stream says that it lives. */
+    TICK_MS = 1000, /* Of the stream's heartbeat; core/live.js waits for three. */
     STREAM_BLOCK_SIZE = 64,
     COOKIE_NAME_SIZE = 16,
 };

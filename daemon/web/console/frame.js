@@ -2,9 +2,12 @@
 /* Frame: what surrounds every view. It shows the cluster's health wherever the user is. */
 
 import {el} from "./core/dom.js";
-import {healthOf} from "./core/health.js";
+import {clock} from "./core/format.js";
+import {doubtOf, healthOf} from "./core/health.js";
+import {peersOf} from "./core/peers.js";
 import {state} from "./core/state.js";
 import {button, stateMark} from "./core/widgets.js";
+import {drawMaintenance} from "./operations/overrides.js";
 import {SECTIONS} from "./routes.js";
 
 const ICON_COLORS = {good: "%230f7a42", warn: "%23d98200", bad: "%23c01f2e"};
@@ -22,10 +25,24 @@ const navigation = (label, entries) => el("nav", {"aria-label": label}, el("ul",
   entries.map(([text, path, isCurrent]) =>
     el("li", null, el("a", {href: `#/${path}`, "aria-current": isCurrent && "page"}, text)))));
 
+function drawDoubt(doubt) {
+  const {status, trouble} = state;
+  const peers = status ? peersOf(status, location.href) : [];
+  return el("section", {id: "stale", class: "card", "aria-label": "Connection"},
+    el("p", {role: "alert"},
+      el("strong", {class: "bad"}, !status ? "No status. " : trouble ? "This page is stale. " : "This page might be stale. "),
+      `${doubt}. `, trouble && status && `The last status is from ${clock(status.now)}. `,
+      "Changes are disabled until the page recovers by itself."),
+    peers.length > 0 && el("p", {class: "row"}, "Continue on another node:", peers.map(({name, urls: [first, second]}) =>
+      el("span", {key: name}, el("a", {class: "button", href: first.href}, name),
+        second && [" or ", el("a", {href: second.href}, second.hostname)]))));
+}
+
 export function drawFrame({section, route}, content, onLogOut) {
   const health = healthOf(state);
   const [first] = state.trouble ? [] : health.problems;
   const tabs = SECTIONS[section]?.filter(one => one.tab) ?? [];
+  const doubt = doubtOf(state);
   drawTitle(health);
   return [
     el("header", null,
@@ -39,8 +56,9 @@ export function drawFrame({section, route}, content, onLogOut) {
           el("span", {id: "user", class: "dim"}, state.me.user), button("Log out", onLogOut, {id: "leave"}))),
       navigation("Sections", Object.entries(SECTIONS).filter(([, routes]) => routes.length)
         .map(([name, routes]) => [name, routes[0].path, name === section]))),
-    el("main", {class: "stack"},
-      state.trouble && el("p", {id: "stale", class: "card bad", role: "alert"}, health.details),
+    el("main", {class: doubt ? "stack ops-stale" : "stack"},
+      doubt && drawDoubt(doubt),
+      state.status && drawMaintenance(),
       tabs.length > 1 && navigation(section, tabs.map(one => [one.tab, one.path, one === route])),
       content),
   ];

@@ -12,11 +12,14 @@ export const SECTIONS = {
   "Map": [
   ],
   "Resources": [
+    {path: "resources", module: "operations/resources.js"},
     {path: "resource/:id", module: "operations/resource.js"},
     {path: "resource/:id/edit", module: "resources/edit.js"},
     {path: "new-resource", module: "resources/new.js"},
   ],
   "Nodes": [
+    {path: "nodes", module: "operations/nodes.js"},
+    {path: "node/:name", module: "operations/node.js"},
   ],
   "Fencing": [
     {path: "fencing", module: "resources/fencing.js"},
@@ -35,6 +38,7 @@ export const SECTIONS = {
   "History": [
   ],
   "Checks": [
+    {path: "checks", module: "operations/checks.js"},
   ],
 };
 

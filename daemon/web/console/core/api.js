@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* API: the requests of muster-web-api(7). The console has no other source of data. */
 
+import {doubtOf} from "./health.js";
+import {state} from "./state.js";
+
 /* Unlike a cookie, this storage is private to the page's port. */
 const storage = (() => {
   try {
@@ -27,13 +30,13 @@ export class CommandError extends Error {
   }
 }
 
-/* Sends a GET request, or a POST request if there is a body. */
-export async function call(path, body) {
+/* Sends a GET request, or a POST request if there is a body. A 'signal' replaces the timeout. */
+export async function call(path, body, signal) {
   const {token} = storage;
   const response = await fetch(path, {
     ...body && {method: "POST", body: JSON.stringify(body)},
     headers: {"Content-Type": "application/json", ...credentials()},
-    signal: AbortSignal.timeout(body?.preview === false ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS),
+    signal: signal ?? AbortSignal.timeout(body?.preview === false ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS),
   }).catch(() => {
     throw new Error("no response from the node");
   });
@@ -58,6 +61,8 @@ export const ask = (request, fields) => call("/api/ask", {request, ...fields});
 
 /* Runs an action of action.def. Resolves to {code, answer, remarks}, whatever the exit status. */
 export async function run(request) {
+  const doubt = "preview" in request && doubtOf(state);
+  if (doubt) throw new Error(`${doubt}. Nothing was changed; try again later, or use the console of another node.`);
   const {code, answer, said} = await call("/api/do", request);
   const remarks = said.split("\n").map(line => line.replace(/^muster[a-z -]*: (warning: )?/, "").trim());
   return {code, answer, remarks: remarks.filter(text => text)};

@@ -2,7 +2,7 @@
 /* Health: the summary of the cluster that every view shows. Pure functions. */
 
 import {clock, count} from "./format.js";
-import {verdictOf} from "./status.js";
+import {localNodeOf, verdictOf} from "./status.js";
 
 const HEALTH = {
   healthy: ["good", "●", "Healthy"],
@@ -49,14 +49,23 @@ export function problemsOf(all) {
   return [...found.values()].sort((a, b) => rank(a) - rank(b));
 }
 
+/* Returns why the status might not be that of the cluster, or null. No change starts meanwhile. */
+export function doubtOf({status, trouble}) {
+  if (trouble || !status || status.cluster.quorate) return trouble;
+  return typeof status.cluster.waiting_for === "string"
+    ? `The cluster has not started on ${localNodeOf(status)}: it is ${quorumOf(status.cluster)}`
+    : `There is no quorum on ${localNodeOf(status)}; the other nodes might run the cluster without it`;
+}
+
 /* Returns {color, mark, words, details, problems}. */
 export function healthOf({status, trouble}) {
   const cluster = status ? status.cluster : {};
   const isAtRisk = status?.health === "healthy" && cluster.tolerates === 0 && status.nodes.length > 1;
-  const [color, mark, words] = HEALTH[trouble ? "unknown" : isAtRisk ? "risky" : status.health] || HEALTH.unknown;
+  const isUnknown = trouble || !status || (!cluster.quorate && status.health === "healthy");
+  const [color, mark, words] = HEALTH[isUnknown ? "unknown" : isAtRisk ? "risky" : status.health] || HEALTH.unknown;
   const up = status ? status.nodes.filter(node => node.online).length : 0;
   const problems = status ? problemsOf(status.problems).filter(one => one.severity !== "notice") : [];
-  const details = trouble ? `${trouble}${status ? `. Showing the status as of ${clock(status.now)}.` : ""}` : [
+  const details = !status ? "" : trouble ? `Showing the status as of ${clock(status.now)}.` : [
     cluster.remote_fencing_paused && "fencing paused",
     `${up} of ${count(status.nodes.length, "node")} up`, quorumOf(cluster),
     status.down?.length > 0 && `down: ${status.down.slice(0, WHATS_MAX).join(", ")}${status.down.length > WHATS_MAX ? " …" : ""}`,

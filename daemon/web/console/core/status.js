@@ -73,3 +73,15 @@ export function nodeState(node) {
 export const verdictOf = cluster => "verdict" in cluster ? cluster.verdict : cluster.survives;
 
 export const isFenceDevice = resource => Boolean(resource.agent?.startsWith("stonith:"));
+
+/* The ID in the configuration of an instance such as "db:1". */
+export const configuredId = id => id.replace(/:\d+$/, "");
+
+/* An item of the tree and everything below it. */
+export const flatten = item => [item, ...item.below.flatMap(flatten)];
+
+/* Whether an item is a fence device, or a group or clone of fence devices. */
+export const isFencing = item => item.below.length ? item.below.every(isFencing) : isFenceDevice(item.one);
+
+/* The node that serves the console, for a sentence. */
+export const localNodeOf = status => status?.cluster.local ? `node "${status.cluster.local}"` : "this node";

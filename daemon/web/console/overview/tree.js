@@ -3,16 +3,33 @@
 
 import {el} from "../core/dom.js";
 import {briefly} from "../core/format.js";
-import {age} from "../core/state.js";
-import {noteOf, placesOf, stateOf, tallyOf} from "../core/status.js";
-import {resourceLink, stateMark} from "../core/widgets.js";
+import {age, state} from "../core/state.js";
+import {isHealthy, isRemote, noteOf, placesOf, stateOf, tallyOf} from "../core/status.js";
+import {pathTo, resourceLink, stateMark} from "../core/widgets.js";
+import {firstOf, groupBy} from "./fold.js";
+import {hasManyRemote} from "./nodes.js";
 
-/* Healthy members of 'item' are listed only if 'isFull'. */
-export function serviceRow(item, isFull) {
+const UNFOLDED_MAX = 14; /* More healthy resources are folded by node. */
+const ROWS_MAX = 25;
+const BELOW_MAX = 4;
+const MEMBERS_MAX = 8;
+const NAMES_MAX = 60;
+
+const isWell = item => {
+  const tally = tallyOf(item);
+  return tally.healthy === tally.count;
+};
+
+/* The members of a group in their start order. */
+const memberLinks = ({one, below}) => el("ol", {class: "note ops-members", "aria-label": `Members of ${one.id}`},
+  firstOf(below, MEMBERS_MAX, member => el("li", null, resourceLink(member.one.id)), pathTo("resource", one.id)));
+
+/* Healthy members and instances of 'item' have no row of their own. */
+export function serviceRow(item) {
   const one = item.one;
   const tally = tallyOf(item);
   const kind = one.promotable ? "promotable" : one.kind;
-  const below = item.below.filter(child => isFull || tallyOf(child).healthy < tallyOf(child).count);
+  const below = item.below.filter(child => !isWell(child));
   const isToldBelow = below.some(child => child.one.reason && child.one.reason === one.reason);
   const note = item.below.length && (tally.active === tally.count || isToldBelow) ? "" : noteOf(one);
   return el("li", {key: one.id},
@@ -24,6 +41,26 @@ export function serviceRow(item, isFull) {
       stateMark(stateOf(one, tally)),
       el("span", {class: "where"}, briefly(placesOf(tally), " ") || "–"),
       el("span", {class: "age"}, age(tally.since)),
+      one.kind === "group" && item.below.length > 0 && memberLinks(item),
       note && el("span", {class: "note"}, note)),
-    below.length > 0 && el("ul", {class: "below"}, below.map(child => serviceRow(child, isFull))));
+    below.length > 0 && el("ul", {class: "below"}, firstOf(below, BELOW_MAX, serviceRow, pathTo("resource", one.id))));
+}
+
+/* Draws top-level items; 'href' is the view that lists all of them. */
+export function drawTree(items, fold, href) {
+  const {nodes} = state.status;
+  const remote = new Set(hasManyRemote(nodes) ? nodes.filter(isRemote).map(node => node.name) : []);
+  const isFolded = ({one}) => items.length > UNFOLDED_MAX && one.kind === "primitive" && isHealthy(one) && one.nodes.length === 1;
+  const folded = groupBy(items.filter(isFolded), ({one}) => remote.has(one.nodes[0]) ? "remote nodes" : one.nodes[0]);
+  const rows = items.filter(item => !isFolded(item));
+  /* What does not fit must not hide a failure. */
+  const rank = item => item.one.failed ? 0 : isWell(item) ? 2 : 1;
+  const ranks = new Map(rows.length > ROWS_MAX ? rows.map(item => [item, rank(item)]) : []);
+  if (ranks.size) rows.sort((a, b) => ranks.get(a) - ranks.get(b));
+  return [
+    el("ul", null, firstOf(rows, ROWS_MAX, serviceRow, href)),
+    [...nodes.map(node => node.name), "remote nodes"].filter(node => folded.has(node)).map(node =>
+      fold(`${href} ${node}`, stateMark(["good", "●", `${folded.get(node).length} started on ${node}`]), () =>
+        el("ul", null, firstOf(folded.get(node), NAMES_MAX, ({one}) => el("li", null, resourceLink(one.id)), href)))),
+  ];
 }

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Problems: the problems of the status, the worst first, each with its remedy. */
+
+import {el} from "../core/dom.js";
+import {briefly, sentence} from "../core/format.js";
+import {problemsOf, WHATS_MAX} from "../core/health.js";
+import {age, state} from "../core/state.js";
+import {configuredId} from "../core/status.js";
+import {nodeLink, pager, resourceLink} from "../core/widgets.js";
+
+const COLORS = {error: "bad", warning: "warn"};
+const PAGE_SIZE = 8;
+
+function subject(name) {
+  const {nodes, resources} = state.status;
+  if (resources.some(one => one.id === name || configuredId(one.id) === name)) return resourceLink(name);
+  return nodes.some(node => node.name === name) ? nodeLink(name) : el("strong", null, name);
+}
+
+const problemCard = one => el("li", {class: `card ${COLORS[one.severity] || "dim"}`, key: one.key},
+  el("div", {class: "row apart"},
+    el("p", {class: "row"}, [...one.whats].slice(0, WHATS_MAX).map(subject),
+      one.whats.size > WHATS_MAX && ` and ${one.whats.size - WHATS_MAX} more`,
+      one.on.size > 0 && ` on ${briefly([...one.on])}`),
+    one.since && el("span", {class: "dim"}, `for ${age(one.since)}`)),
+  el("p", null, sentence(one.text)),
+  one.next && el("p", null, `Next: ${one.next}`),
+  one.clear && el("p", null, "Clear with ", el("code", null, one.clear)));
+
+/* Returns a function that draws some of the status's problems, or nothing if there are none. */
+export function problemList() {
+  const page = pager(PAGE_SIZE);
+  return all => {
+    const problems = problemsOf(all);
+    return problems.length > 0 && el("section", {class: "stack", "aria-label": "Problems"},
+      page(problems, shown => el("ul", {id: "problems"}, shown.map(problemCard))));
+  };
+}
