@@ -2,11 +2,12 @@
 /* Node: the state of one node, what runs on it, and its actions. */
 
 import {may} from "../core/access.js";
+import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {dateTime} from "../core/format.js";
 import {age, state} from "../core/state.js";
 import {flatten, isRemote, nodeState, treeOf} from "../core/status.js";
-import {card, heading, link, pager, resourceLink, stateMark, table} from "../core/widgets.js";
+import {card, heading, link, loaded, pager, resourceLink, stateMark, table} from "../core/widgets.js";
 import {roleOf} from "../overview/nodes.js";
 import {problemList} from "../overview/problems.js";
 import {action, control, orReadOnly, releaseControl, startMaintenance} from "./control.js";
@@ -79,6 +80,22 @@ function drawLoad(node) {
              ["Memory pressure", waiting(load.pressure_memory)], ["I/O pressure", waiting(load.pressure_io)]]));
 }
 
+/* The status has only the transient attributes. */
+function drawAttributes(node, page) {
+  const row = (name, value, kind) => [name, [value, el("span", {class: "dim"}, ` (${kind})`)]];
+  const configured = configuration();
+  const entry = [...configured.value?.root.querySelectorAll("nodes > node") ?? []]
+    .find(one => one.getAttribute("uname") === node.name);
+  const rows = [
+    ...[...entry?.querySelectorAll("nvpair") ?? []].map(pair => row(pair.getAttribute("name"), pair.getAttribute("value"),
+      (pair.parentNode.tagName === "utilization" ? "capacity" : "permanent") +
+      (pair.parentNode.querySelector("rule") ? ", under a rule" : ""))),
+    ...Object.entries(node.attributes ?? {}).map(([name, value]) => row(name, value, "transient")),
+  ];
+  return card("Attributes", rows.length > 0 && page(rows, facts),
+    loaded(configured, () => !rows.length && el("p", {class: "dim"}, "No attributes are set.")));
+}
+
 export default ({name}) => {
   const drawProblems = problemList();
   const drawOverrides = overrideList();
@@ -92,7 +109,6 @@ export default ({name}) => {
         link("Show all nodes", "nodes"))];
     }
     const items = treeOf(resources).flatMap(flatten).filter(({one}) => one.kind === "primitive" && one.nodes.includes(name));
-    const attributes = Object.entries(node.attributes ?? {}).map(([key, value]) => [key, value || "(empty)"]);
     return [
       heading(name),
       drawProblems(problems.filter(one => one.node === name || one.what === name)),
@@ -102,8 +118,7 @@ export default ({name}) => {
           card("Resources", items.length
             ? page(items, shown => table("Resources on this node", COLUMNS, shown.map(item => resourceRow(item, false))))
             : el("p", {class: "dim"}, node.unclean ? "Unknown until the node is fenced." : "No resources are running on this node."))),
-        el("div", {class: "stack"}, drawLoad(node),
-          card("Attributes", attributes.length ? attributesPage(attributes, facts) : el("p", {class: "dim"}, "None is set.")))),
+        el("div", {class: "stack"}, drawLoad(node), drawAttributes(node, attributesPage))),
     ];
   };
 };
