@@ -907,6 +907,7 @@ static void
 sampler_report(void *user, const struct mu_load *load)
 {
     service_step(user, &(struct mu_event){.type = MU_EVENT_LOAD, .load = load});
+    mu_api_record_load(((struct mu_driver *)user)->api);
 }
 
 static int

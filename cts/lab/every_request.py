@@ -14,6 +14,7 @@ import events
 CONFIGURATION = '<configuration><crm_config/><nodes/><resources/><constraints/></configuration>'
 VALUES = {"node": "node1", "resource": "web", "name": "mark", "value": "grant",
           "xml": CONFIGURATION, "limit": 2000, "word": "cancel", "api": 1,
+          "kinds": "result", "since": "2000-01-01T00:00:00Z", "until": "2999-01-01T00:00:00Z",
           "job": {"command": ["/bin/true"]}}
 BY_TYPE = {"text": "x", "number": 1, "flag": True, "object": {}}
 OPTIONAL = ("program", "message", "base", "delay")
@@ -43,6 +44,8 @@ def values(kind: dict[str, list[dict[str, str]]], newest: str) -> list[dict[str,
     tried = [needed, every] if needed != every else [every]
     if "name" in every and "node" not in every and "value" not in every:
         tried += [{"name": 'nodelist {"remove": "node9"}'}, {"name": "job-output 1 0"}]
+    if "limit" in every:
+        tried.append({"limit": every["limit"]})  # Without the filters.
     return tried
 
 

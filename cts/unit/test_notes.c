@@ -9,6 +9,7 @@
 
 #include "daemon/api/api_private.h"
 #include "show/acl_view.h"
+#include "show/event_search.h"
 
 static struct mu_state state;
 static struct mu_revision revision;
@@ -87,6 +88,16 @@ text_of(const json_t *object, const char *name)
     const char *text = json_string_value(json_object_get(object, name));
 
     return text ? text : "";
+}
+
+static json_t *
+newest_of(const struct mu_notes *notes, size_t limit)
+{
+    struct mu_event_search search;
+
+    ck_assert_int_eq(mu_event_search_read(NULL, &search, NULL), 0);
+    search.limit = limit;
+    return mu_notes_build(notes, &search, NULL);
 }
 
 static void
@@ -185,7 +196,7 @@ START_TEST(a_timeline_distinguishes_an_unclean_member_from_a_lost_node)
     state.members_count = _i == 0 ? 1 : 2;
     nodes[1].state = MU_NODE_STATE_UNCLEAN;
     (void)look(2001, false);
-    one = mu_notes_timeline(history, NULL);
+    one = mu_notes_timeline(history, NULL, NULL);
     ck_assert_str_eq(text_of(one, "node"), "node2");
     ck_assert(json_is_true(json_object_get(one, "was_online")) == (_i == 1));
     json_decref(one);
@@ -233,7 +244,7 @@ START_TEST(a_timeline_tells_each_step_in_milliseconds)
     start_ends(0);
     (void)look(5166, true);
 
-    answer = mu_notes_build(history, 100);
+    answer = newest_of(history, 100);
     one = json_array_get(json_object_get(answer, "failovers"), 0);
     id = text_of(one, "id");
     ck_assert_str_eq(text_of(one, "node"), "node2");
@@ -247,7 +258,7 @@ START_TEST(a_timeline_tells_each_step_in_milliseconds)
         json_integer_value(json_object_get(one, "settled_after_ms")), 3165);
     ck_assert_ptr_null(json_object_get(one, "steps"));
     {
-        json_t *full = mu_notes_timeline(history, id);
+        json_t *full = mu_notes_timeline(history, id, NULL);
 
         steps = json_object_get(full, "steps");
         ck_assert_uint_eq(json_array_size(steps), 6);
@@ -257,7 +268,7 @@ START_TEST(a_timeline_tells_each_step_in_milliseconds)
                          3120);
         json_decref(full);
     }
-    ck_assert_ptr_null(mu_notes_timeline(history, "nonsense"));
+    ck_assert_ptr_null(mu_notes_timeline(history, "nonsense", NULL));
     json_decref(answer);
 }
 END_TEST
@@ -281,7 +292,7 @@ START_TEST(a_start_between_two_looks_is_told)
     note = look(5166, true);
     ck_assert_str_eq(text_of(note, "id"), "x0.end");
     ck_assert_str_eq(text_of(note, "cause"), "x0");
-    told = mu_notes_timeline(history, NULL);
+    told = mu_notes_timeline(history, NULL, NULL);
     steps = json_object_get(told, "steps");
     ck_assert_int_eq(
         json_integer_value(json_object_get(told, "first_start_after_ms")),
@@ -323,7 +334,7 @@ START_TEST(failures_are_timed_and_only_the_last_hundred_kept)
         start_ends(0);
         (void)look(3700 + i * 10000, true);
     }
-    answer = mu_notes_build(history, 10000);
+    answer = newest_of(history, 10000);
     ck_assert_uint_eq(json_array_size(json_object_get(answer, "failovers")),
                       100);
     ck_assert_uint_le(json_array_size(json_object_get(answer, "notes")), 2000);
@@ -353,7 +364,7 @@ START_TEST(a_failed_monitor_begins_a_timeline)
     node_history.count = 1;
     ck_assert_str_eq(text_of(look(3000, false), "text"),
                      "monitor of web on node1: not running (0 ms)");
-    answer = mu_notes_build(history, 100);
+    answer = newest_of(history, 100);
     ck_assert_uint_eq(json_array_size(json_object_get(answer, "failovers")), 1);
     json_decref(answer);
 }
@@ -361,7 +372,7 @@ END_TEST
 
 START_TEST(a_failed_start_is_noted_once)
 {
-    json_t *answer = mu_notes_build(history, 100);
+    json_t *answer = newest_of(history, 100);
     size_t before = json_array_size(json_object_get(answer, "notes"));
 
     json_decref(answer);
@@ -377,7 +388,7 @@ START_TEST(a_failed_start_is_noted_once)
     }
     node_history.count = 2;
     ck_assert_str_eq(text_of(look(3000, false), "text"), "start of web on node1: failed (0 ms)");
-    answer = mu_notes_build(history, 100);
+    answer = newest_of(history, 100);
     ck_assert_uint_eq(json_array_size(json_object_get(answer, "notes")), before + 1);
     json_decref(answer);
 }
@@ -402,7 +413,7 @@ START_TEST(the_next_daemon_knows_what_was)
     (void)look(2000, false);
     ended = mu_notes_take_ended(history);
     ck_assert_uint_eq(json_array_size(ended), 0);
-    answer = mu_notes_build(history, 2000);
+    answer = newest_of(history, 2000);
     notes = json_object_get(answer, "notes");
     json_array_foreach(notes, i, one)
     {
@@ -420,7 +431,7 @@ START_TEST(the_next_daemon_knows_what_was)
                          json_array_get(later, 0), "number")),
                      newest + 1);
     json_decref(later);
-    later = mu_notes_build(next, 2000);
+    later = newest_of(next, 2000);
     ck_assert_uint_eq(json_array_size(json_object_get(later, "notes")),
                       json_array_size(notes) + 1);
     ck_assert_uint_eq(json_array_size(json_object_get(later, "failovers")), 1);
@@ -483,7 +494,7 @@ START_TEST(who_was_away_hears_of_it)
     json_decref(news);
     news = mu_notes_merge(other, missed);
     ck_assert_uint_eq(json_array_size(json_object_get(news, "notes")), 0);
-    all = mu_notes_build(other, 100);
+    all = newest_of(other, 100);
     for (size_t i = 1; i < json_array_size(json_object_get(all, "notes")); i++) {
         const json_t *before = json_array_get(json_object_get(all, "notes"), i - 1);
         const json_t *one = json_array_get(json_object_get(all, "notes"), i);
@@ -559,7 +570,7 @@ START_TEST(a_restricted_user_does_not_get_the_message_of_a_revision)
     revision.author.user = "alice";
     revision.author.message = "s3cret: s3cret";
     assert_message_is_hidden(look(2100, false));
-    timeline = mu_notes_timeline(history, NULL);
+    timeline = mu_notes_timeline(history, NULL, NULL);
     assert_message_is_hidden(timeline);
     json_decref(timeline);
 }

@@ -49,6 +49,7 @@ mu_api_free(struct mu_api *api)
         return;
     }
     mu_notes_free(api->history);
+    mu_load_series_done(&api->load_series);
     mu_api_access_free(api->access);
     json_decref(api->alert_test.results);
     mu_api_cache_done(&api->status_cache);

@@ -136,6 +136,9 @@ void mu_api_alert_tested(struct mu_api *api, uint64_t number,
  * for each batch of steps. */
 void mu_api_changed(struct mu_api *api);
 
+/* Takes a sample of the load of all nodes. Must be called at least once per minute. */
+void mu_api_record_load(struct mu_api *api);
+
 /* Counts finished jobs for the metrics. */
 void mu_api_count_jobs(struct mu_api *api, const struct mu_job_finish *first);
 

@@ -13,9 +13,9 @@
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
 #include "replica/state_dump.h"
+#include "show/event_search.h"
 #include "show/loads.h"
-
-enum { HISTORY_LIMIT = 100 };
+#include "sys/clock.h"
 
 /* ---- Questions -------------------------------------------------------------------- */
 
@@ -105,6 +105,27 @@ answer_load(struct mu_api *api, const struct mu_api_call *call)
 }
 
 static void
+answer_load_history(struct mu_api *api, const struct mu_api_call *call)
+{
+    struct mu_load_series_query query = {.request = call->request, .scratch = &api->scratch};
+    struct mu_errbuf err = {.text = ""};
+    json_t *result = NULL;
+    int rc;
+
+    /* Otherwise the current minute would be a gap until this node's next report. */
+    mu_api_record_load(api);
+    query.now = mu_clock_now();
+    query.wall_ms = api->host.wall_ms(api->host.context);
+    query.view = mu_api_access_client(api, call->credentials).view;
+    rc = mu_load_series_build(&api->load_series, &query, &result, &err);
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+    } else {
+        mu_api_respond(api, call->client, result);
+    }
+}
+
+static void
 answer_plan(struct mu_api *api, const struct mu_api_call *call)
 {
     mu_api_respond(api, call->client,
@@ -120,18 +141,17 @@ answer_revisions(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_history(struct mu_api *api, const struct mu_api_call *call)
 {
-    const json_t *limit = json_object_get(call->request, "limit");
+    struct mu_errbuf err = {.text = ""};
+    struct mu_event_search search;
+    int rc = mu_event_search_read(call->request, &search, &err);
 
-    if (json_is_integer(limit) && json_integer_value(limit) < 1) {
-        mu_api_respond_error(api, call->client, -EINVAL,
-                             "\"limit\" must be at least 1");
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
         return;
     }
     mu_api_respond(api, call->client,
-                   mu_notes_build(api->history,
-                                  json_is_integer(limit)
-                                      ? (size_t)json_integer_value(limit)
-                                      : HISTORY_LIMIT));
+                   mu_notes_build(api->history, &search,
+                                  mu_api_access_client(api, call->credentials).view));
 }
 
 /* What monitoring counts, and how many losses would cost a service. */
@@ -241,8 +261,9 @@ answer_cib(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_timeline(struct mu_api *api, const struct mu_api_call *call)
 {
-    json_t *one = mu_notes_timeline(
-        api->history, json_string_value(json_object_get(call->request, "id")));
+    json_t *one = mu_notes_timeline(api->history,
+                                    json_string_value(json_object_get(call->request, "id")),
+                                    json_string_value(json_object_get(call->request, "lost")));
 
     if (one) {
         mu_api_respond(api, call->client, one);
@@ -299,6 +320,7 @@ static const struct {
     {"status", answer_status},
     {"nodes", answer_nodes},
     {"load", answer_load},
+    {"load-history", answer_load_history},
     {"plan", answer_plan},
     {"wait", answer_wait},
     {"events", answer_events},

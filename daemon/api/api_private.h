@@ -16,6 +16,7 @@
 #include "daemon/api/api.h"
 #include "node/core.h"
 #include "show/counts.h"
+#include "show/load_series.h"
 #include "show/notes.h"
 #include "show/show.h"
 #include "show/sight.h"
@@ -108,6 +109,7 @@ struct mu_api {
     struct mu_api_cache status_cache;
     struct mu_api_cache cib_cache;
     struct mu_notes *history;
+    struct mu_load_series load_series;
     bool has_caught_up; /* Another node was asked what we have missed. */
     struct mu_arena origins_arenas[2]; /* One holds 'origins'. */
     unsigned origins_at;       /* Which one. */

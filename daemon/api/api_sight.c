@@ -63,6 +63,13 @@ mu_api_sight_facts(struct mu_api *api)
 }
 
 void
+mu_api_record_load(struct mu_api *api)
+{
+    mu_arena_reset(&api->scratch);
+    mu_load_series_add(&api->load_series, &mu_api_sight_facts(api)->loads, mu_clock_now());
+}
+
+void
 mu_api_sight_refresh(struct mu_api *api)
 {
     const struct mu_core *core = api->host.core(api->host.context);

@@ -23,7 +23,7 @@ struct mu_request_field {
     bool is_required;
 };
 
-enum { MU_REQUEST_FIELDS_MAX = 9 };
+enum { MU_REQUEST_FIELDS_MAX = 11 };
 
 struct mu_request_kind {
     const char *name;

@@ -60,6 +60,10 @@ bool mu_acl_view_is_clear(const struct mu_acl_view *view, const char *text,
 /* Returns whether mu_acl_view_cut() removes 'item' from a list. */
 bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
 
+/* Returns the text of a visible event as mu_acl_view_cut() leaves it, a new reference. 'view' is
+ * null for a client without restrictions. */
+json_t *mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event);
+
 /* Returns what of an answer or an event may be told, on the heap; null: nothing. */
 char *mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,
                       bool is_event);

@@ -284,6 +284,24 @@ message_clean(const struct mu_acl_view *view, json_t *object)
     }
 }
 
+json_t *
+mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event)
+{
+    json_t *text = json_object_get(event, "text");
+    json_t *copy;
+
+    if (!view || (view->is_open && view->is_writer)) {
+        return json_incref(text);
+    }
+    copy = json_pack("{s:O?, s:O}", "kind", json_object_get(event, "kind"), "text", text);
+    if (copy && !view->is_open) {
+        message_clean(view, copy);
+    }
+    text = copy ? text_clean(view, "text", json_string_value(json_object_get(copy, "text"))) : NULL;
+    json_decref(copy);
+    return text;
+}
+
 /* An empty list of nodes would mean that a resource is stopped, or that the cluster has no
  * nodes. A resource gets a placeholder for each hidden node; other objects get a flag. */
 static void

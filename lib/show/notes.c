@@ -20,6 +20,7 @@
 #include "replica/fence_lease.h"
 #include "replica/job_trouble.h"
 #include "replica/remotes.h"
+#include "show/event_search.h"
 #include "show/notes.h"
 #include "show/remote.h"
 #include "show/show.h"
@@ -66,7 +67,7 @@ struct seen_flight {
     struct link link;
 };
 
-enum { LINE_SIZE = 2048 };
+enum { LINE_SIZE = MU_NOTES_LINE_SIZE };
 
 struct mu_notes {
     json_t *notes;    /* Oldest first. */
@@ -1278,20 +1279,18 @@ mu_notes_recall_timeline(struct mu_notes *history, json_t *one)
 }
 
 json_t *
-mu_notes_build(const struct mu_notes *history, size_t limit)
+mu_notes_build(const struct mu_notes *history, const struct mu_event_search *search,
+               const struct mu_acl_view *view)
 {
-    size_t count = json_array_size(history->notes);
-    json_t *notes = json_array();
+    json_t *result = mu_event_search_run(search, history->notes, view);
 
-    for (size_t i = count > limit ? count - limit : 0; i < count; i++) {
-        (void)json_array_append(notes, json_array_get(history->notes, i));
-    }
-    return json_pack("{s:o, s:o}", "notes", notes, "failovers",
-                     mu_timeline_list(history->timeline));
+    (void)json_object_set_new(result, "failovers", mu_timeline_list(history->timeline));
+    (void)json_object_set_new(result, "capacity", json_integer(NOTES_COUNT_MAX));
+    return result;
 }
 
 json_t *
-mu_notes_timeline(const struct mu_notes *history, const char *id)
+mu_notes_timeline(const struct mu_notes *history, const char *id, const char *lost)
 {
-    return mu_timeline_get(history->timeline, id);
+    return mu_timeline_get(history->timeline, id, lost);
 }

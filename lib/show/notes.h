@@ -18,6 +18,10 @@
 #define MU_NOTES_KIND_CONFIGURATION "configuration"
 #define MU_NOTES_MESSAGE_SEPARATOR ": "
 
+enum { MU_NOTES_LINE_SIZE = 2048 }; /* Of the text of a note. */
+
+struct mu_acl_view;
+struct mu_event_search;
 struct mu_notes;
 
 /* Allocates an empty journal; null when there is no memory. */
@@ -49,12 +53,11 @@ const char *mu_notes_newest(const struct mu_notes *history);
 json_t *mu_notes_after(const struct mu_notes *history, const char *at);
 json_t *mu_notes_merge(struct mu_notes *history, const json_t *missed);
 
-/* The newest 'limit' notes, oldest first, and the failovers. */
-json_t *mu_notes_build(const struct mu_notes *history,
-                       size_t limit);
+/* Returns the response to "history"; see show/event_search.h. */
+json_t *mu_notes_build(const struct mu_notes *history, const struct mu_event_search *search,
+                       const struct mu_acl_view *view);
 
-/* The failover called 'id' with its steps, the newest for null; or null. */
-json_t *mu_notes_timeline(const struct mu_notes *history,
-                          const char *id);
+/* See mu_timeline_get(). */
+json_t *mu_notes_timeline(const struct mu_notes *history, const char *id, const char *lost);
 
 #endif /* MU_SHOW_NOTES_H */

@@ -294,7 +294,7 @@ mu_timeline_ended(const struct mu_timeline *timeline)
 }
 
 json_t *
-mu_timeline_get(const struct mu_timeline *timeline, const char *id)
+mu_timeline_get(const struct mu_timeline *timeline, const char *id, const char *lost)
 {
     json_t *found = NULL;
     json_t *one;
@@ -303,10 +303,17 @@ mu_timeline_get(const struct mu_timeline *timeline, const char *id)
     json_array_foreach(timeline->all, i, one)
     {
         const char *its = json_string_value(json_object_get(one, "id"));
+        const char *begun = json_string_value(json_object_get(one, "lost"));
 
-        if (!id || (its && strcmp(its, id) == 0)) {
+        if ((!id || mu_text_equal_or_null(its, id)) &&
+            (!lost || mu_text_equal_or_null(begun, lost))) {
             found = one;
         }
+    }
+    if (json_array_size(json_object_get(found, "steps")) >= STEPS_COUNT_MAX) {
+        found = json_copy(found);
+        (void)json_object_set_new(found, "truncated", json_true());
+        return found;
     }
     return json_incref(found);
 }

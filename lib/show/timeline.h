@@ -57,9 +57,8 @@ json_t *mu_timeline_list(const struct mu_timeline *timeline);
 /* A new array of those that have ended, oldest first, with their steps. */
 json_t *mu_timeline_ended(const struct mu_timeline *timeline);
 
-/* A new reference to the one called 'id' with its steps, to the newest for
- * null, or null when there is none. */
-json_t *mu_timeline_get(const struct mu_timeline *timeline,
-                        const char *id);
+/* Returns the newest timeline that is called 'id' and began at the time 'lost', with its steps;
+ * or null. Either may be null to match any. IDs can recur after all nodes were off. */
+json_t *mu_timeline_get(const struct mu_timeline *timeline, const char *id, const char *lost);
 
 #endif /* MU_SHOW_TIMELINE_H */
