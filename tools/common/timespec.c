@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "tools/common/arguments.h"
 #include "tools/common/error.h"
 
 /* Rules know seconds: an end within this one would be over before it began. */
@@ -43,6 +44,22 @@ mu_timespec_after(struct mu_tool *tool, const char *name, const char *text,
             "invalid value \"%s\" for %s: the change would expire immediately; "
             "specify a longer duration or a later date",
             text, name);
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_timespec_before(struct mu_tool *tool, const char *name, int64_t *ret_wall_ms)
+{
+    const char *text = mu_arguments_text(tool, name);
+    int64_t span_ms;
+
+    if (text && mu_text_parse_user_duration(text, &span_ms) == 0) {
+        *ret_wall_ms = mu_tool_now_ms() - span_ms;
+    } else if (text && mu_time_parse(text, ret_wall_ms)) {
+        return mu_error_invalid(tool, text, name,
+                                "a duration such as 2h, or a time such as "
+                                "2026-11-22T09:00:00Z");
     }
     return MU_TOOL_OK;
 }

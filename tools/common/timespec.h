@@ -20,6 +20,10 @@ MU_NODISCARD int mu_timespec_read(struct mu_tool *tool, const char *text,
 MU_NODISCARD int mu_timespec_after(struct mu_tool *tool, const char *name,
                                    const char *text, const char **ret_until);
 
+/* Reads the option 'name' as a time, or as a duration before now. '*ret_wall_ms' is unchanged
+ * if the option is absent. Returns an exit code. */
+MU_NODISCARD int mu_timespec_before(struct mu_tool *tool, const char *name, int64_t *ret_wall_ms);
+
 /* Returns a point in time as rules want it: "2026-11-21 21:00:00Z", on the
  * tool's arena. */
 const char *mu_moment_text(struct mu_tool *tool, int64_t wall_ms);

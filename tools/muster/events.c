@@ -8,9 +8,11 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
+#include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
 
 enum { HISTORY_LINES = 40, ALL_LINES = 2000, DEPTH_MAX = 6 };
@@ -134,17 +136,14 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
     }
 }
 
+/* Takes the reference to 'request'. */
 static int
-show_notes(struct mu_tool *tool, bool has_chains)
+show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
 {
     json_t *history = NULL;
     const json_t *note;
     size_t i;
-    int code = mu_client_ask(
-        tool,
-        json_pack("{s:s, s:i}", "request", "history", "limit",
-                  tool->is_full || has_chains ? ALL_LINES : HISTORY_LINES),
-        &history);
+    int code = mu_client_ask(tool, request, &history);
 
     if (code) {
         return code;
@@ -178,7 +177,10 @@ show_notes(struct mu_tool *tool, bool has_chains)
 int
 mu_muster_events_history(struct mu_tool *tool, int argc, char **argv)
 {
-    return show_notes(tool, false);
+    return show_notes(tool,
+                      json_pack("{s:s, s:i}", "request", "history", "limit",
+                                tool->is_full ? ALL_LINES : HISTORY_LINES),
+                      false);
 }
 
 static int
@@ -216,10 +218,61 @@ follow(struct mu_tool *tool)
     return code;
 }
 
+static json_t *
+time_filter(int64_t wall_ms, bool is_given)
+{
+    char text[MU_TIME_SIZE];
+
+    mu_time_format(wall_ms > 0 ? wall_ms : 0, text);
+    return is_given ? json_string(text) : NULL;
+}
+
+/* Returns the values of a repeatable option, separated by commas; or null. */
+static const char *
+list_filter(struct mu_tool *tool, const char *name)
+{
+    const char *list = NULL;
+    size_t cursor = 0;
+
+    for (const char *value; (value = mu_arguments_next(tool, name, &cursor));) {
+        list = list ? mu_text_make(&tool->arena, "%s,%s", list, value) : value;
+    }
+    return list;
+}
+
 int
 mu_muster_events_run(struct mu_tool *tool, int argc, char **argv)
 {
-    return tool->is_following ? follow(tool) : show_notes(tool, true);
+    int64_t since_ms = 0;
+    int64_t until_ms = 0;
+    json_t *request;
+    int code = mu_timespec_before(tool, "--since", &since_ms);
+
+    code = code ? code : mu_timespec_before(tool, "--until", &until_ms);
+    if (code) {
+        return code;
+    }
+    /* Absent filters are left out, because an older daemon refuses their fields. */
+    request = json_pack("{s:s*, s:s*, s:s*, s:s*, s:o*, s:o*}", "text",
+                        mu_arguments_text(tool, "--text"), "kinds", list_filter(tool, "--kind"),
+                        "node", list_filter(tool, "--node"), "resource",
+                        list_filter(tool, "--resource"), "since",
+                        time_filter(since_ms, mu_arguments_has(tool, "--since")), "until",
+                        time_filter(until_ms, mu_arguments_has(tool, "--until")));
+    if (!request) {
+        return mu_tool_usage(tool, "invalid filter: expected text in UTF-8");
+    }
+    if (tool->is_following) {
+        const bool has_filters = json_object_size(request) > 0;
+
+        json_decref(request);
+        return has_filters ? mu_tool_usage(tool, "filters are not supported with --follow; "
+                                                 "pipe the output through grep")
+                           : follow(tool);
+    }
+    (void)json_object_set_new(request, "request", json_string("history"));
+    (void)json_object_set_new(request, "limit", json_integer(ALL_LINES));
+    return show_notes(tool, request, true);
 }
 
 /* Each step, with the milliseconds since the loss was known. */

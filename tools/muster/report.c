@@ -25,6 +25,7 @@
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
 #include "tools/common/scrub.h"
+#include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
 
 enum {
@@ -102,21 +103,11 @@ static mu_scrub_private is_private;
 static int
 read_words(struct report *report, int argc, char **argv)
 {
-    const char *from = mu_arguments_text(report->tool, "--from");
-    int64_t span_ms;
-
     if (argc > 0) {
         return mu_error_unexpected(report->tool, argv[0]);
     }
     report->output = mu_arguments_text(report->tool, "--output");
-    if (from && mu_text_parse_user_duration(from, &span_ms) == 0) {
-        report->from_ms = mu_tool_now_ms() - span_ms;
-    } else if (from && mu_time_parse(from, &report->from_ms)) {
-        return mu_error_invalid(report->tool, from, "--from",
-                                "a duration such as 2h, or a time such as "
-                                "2026-11-22T09:00:00Z");
-    }
-    return MU_TOOL_OK;
+    return mu_timespec_before(report->tool, "--from", &report->from_ms);
 }
 
 /* Makes a folder that only we can look into. */
