@@ -139,6 +139,7 @@ ask(int fd, const json_t *question)
         "cib",  "counts", "hello", "permissions",
         "history",   "job-output", "jobs",
         "load", "nodes",  "plan",  "revisions", "status",     "timeline",
+        "load-history",
     };
     const char *name = json_string_value(json_object_get(question, "request"));
     struct mu_connection *daemon = NULL;

@@ -36,6 +36,10 @@ export const SECTIONS = {
     {path: "new-schedule", module: "jobs/new-schedule.js"},
   ],
   "History": [
+    {path: "events", module: "history/events.js", tab: "Events"},
+    {path: "failovers", module: "history/failovers.js", tab: "Failovers"},
+    {path: "failover/:id", module: "history/timeline.js"},
+    {path: "graphs", module: "history/graphs.js", tab: "Graphs"},
   ],
   "Checks": [
     {path: "checks", module: "operations/checks.js"},

@@ -1,65 +1,137 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Failover: one failover as a sentence and a timeline. */
+/* Failover: one failover as a sentence and a timeline. The overview loads this module, so it
+ * imports only core/. */
 
 import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
-import {brief, clock} from "../core/format.js";
-import {query} from "../core/state.js";
+import {brief, briefly, clock, span} from "../core/format.js";
+import {now, query, state} from "../core/state.js";
+import {failure, pathTo} from "../core/widgets.js";
 
-function barsOf(timeline) {
-  const bars = [];
-  if (timeline.fence_done_after_ms !== null && timeline.fence_done_after_ms !== undefined) {
-    bars.push({text: `fence ${timeline.node}`, from: timeline.fence_asked_after_ms || 0,
+/* The end of a failover is no event, so views poll until then. */
+export const POLL_MS = 1000;
+const OVERVIEW_BARS_MAX = 8;
+const SHORT_MS = 10 * 60 * 1000;
+
+export const isOver = one => Number.isInteger(one.settled_after_ms);
+
+export const duration = ms => ms < SHORT_MS ? brief(Math.round(ms)) : span(ms);
+
+export const elapsedMs = one => isOver(one) ? one.settled_after_ms : Math.max(0, asOf() - one.lost_ms);
+
+/* Nothing is known to be running after the last status of a node that no longer responds. */
+const asOf = () => state.trouble ? Date.parse(state.status.now) : now();
+
+export const failoverPath = one => `${pathTo("failover", one.id)}?${new URLSearchParams({lost: one.lost})}`;
+
+export function titleOf(one) {
+  if (one.resource) return `${one.resource} failed${one.probe ? " its probe" : ""}${one.node ? ` on ${one.node}` : ""}`;
+  return `${one.node} ${one.was_online ? "became unclean" : "was lost"}`;
+}
+
+let isAnyOpen = false;
+
+/* Returns the query for the failovers that this node has recorded, oldest first. */
+export function failoversQuery() {
+  const result = query("failovers", () => ask("history", {limit: 1}).then(history => history.failovers),
+                       {refresh: isAnyOpen ? POLL_MS : "change"});
+  isAnyOpen = Boolean(result.value) && !result.value.every(isOver);
+  return result;
+}
+
+/* Returns the plan while a failover is in progress. */
+export const planDuring = one =>
+  isOver(one) ? undefined : query("failover plan", () => ask("plan"), {refresh: POLL_MS}).value;
+
+export const actionText = ({task, resource, node}) =>
+  !resource ? `${task === "on" ? "unfence" : "fence"} ${node}` : `${task} ${resource}${node ? ` on ${node}` : ""}`;
+
+function finishedBarsOf(timeline) {
+  const bars = timeline.steps.filter(step => step.operation && !step.operation.interval).map(step => ({
+    text: actionText({...step, task: step.operation.task}),
+    from: Math.max(0, step.after_ms - step.operation.ms), to: step.after_ms,
+    kind: !step.resource ? "fence" : step.operation.ok ? step.operation.task
+      : step.operation.task === "monitor" ? "probe" : "failed",
+  }));
+  /* A forced start confirms a node without a fencing operation. */
+  if (Number.isInteger(timeline.fence_done_after_ms) && !bars.some(bar => bar.kind === "fence")) {
+    bars.push({text: actionText({node: timeline.node}), from: timeline.fence_asked_after_ms ?? 0,
                to: timeline.fence_done_after_ms, kind: "fence"});
   }
-  for (const step of timeline.steps || []) {
-    const operation = step.operation;
-    if (step.kind !== "result" || !operation || operation.interval) continue;
-    bars.push({text: `${operation.task} ${step.resource} on ${step.node}`, to: step.after_ms,
-               from: Math.max(0, step.after_ms - operation.ms),
-               kind: operation.ok ? operation.task : "broken"});
-  }
-  return bars.filter(bar => bar.to > 0).sort((a, b) => a.from - b.from || a.to - b.to);
+  return bars.filter(bar => bar.to > 0);
 }
 
-function picture(timeline) {
-  const bars = barsOf(timeline);
-  if (!bars.length) return null;
-  const end = Math.max(1, timeline.settled_after_ms || 0, ...bars.map(bar => bar.to));
-  return el("div", {class: "picture"},
-    el("ol", null, bars.map(bar => {
-      const mark = el("span", {class: `bar ${bar.kind}`,
-                               style: {left: `${bar.from / end * 100}%`, width: `${(bar.to - bar.from) / end * 100}%`}});
-      return el("li", null, el("span", null, bar.text), el("span", {class: "track", "aria-hidden": "true"}, mark),
-        el("span", {class: "time"}, brief(bar.to - bar.from)));
-    })),
-    el("div", {class: "scale", "aria-hidden": "true"}, el("span"),
-      el("span", null, el("span", null, "0"), el("span", null, brief(Math.round(end / 2))), el("span", null, brief(end))),
-      el("span")));
+/* The time of an operation in the plan is from another node's clock. An operation must not appear
+ * to start before the step that it had to wait for. */
+function startOf({resource, node, since}, timeline) {
+  const initiated = timeline.steps.findLast(step =>
+    step.kind === "begin" && step.node === node && [resource, resource?.split(":")[0]].includes(step.resource));
+  return Math.max(initiated?.after_ms ?? 0, Date.parse(since) - timeline.lost_ms);
 }
 
-/* Returns the resources whose last start or promotion in a failover failed. */
-function unrecoveredOf(timeline) {
+function barsOf(timeline, plan) {
+  const to = elapsedMs(timeline);
+  const finished = finishedBarsOf(timeline);
+  const running = (plan?.flights ?? []).filter(one => one.task !== "monitor").map(one => ({
+    text: actionText(one), from: Math.min(to, startOf(one, timeline)), to,
+    kind: one.resource ? one.task : "fence", isRunning: true,
+  }));
+  return [...finished, ...running].sort((a, b) => a.from - b.from || a.to - b.to);
+}
+
+function drawBar(bar, endMs) {
+  const percent = ms => `${ms / endMs * 100}%`;
+  const note = bar.isRunning ? "running" : bar.kind === "failed" && "failed";
+  return el("li", null,
+    el("span", null, bar.text, note && el("span", {class: bar.isRunning ? "dim" : "bad"}, ` (${note})`)),
+    el("span", {class: "history-track", "aria-hidden": "true"},
+      el("span", {class: "history-bar", "data-kind": bar.kind, "data-running": bar.isRunning,
+                  style: {left: `min(${percent(bar.from)}, 100% - 3px)`, width: percent(bar.to - bar.from)}})),
+    el("span", {class: "history-time"}, duration(bar.to - bar.from)));
+}
+
+/* Draws the operations as bars. If there are too many, the running, failed and longest stay. */
+export function drawBars(timeline, barsMax) {
+  const all = barsOf(timeline, planDuring(timeline));
+  const weight = bar => Number(Boolean(bar.isRunning) || bar.kind === "failed");
+  const kept = new Set([...all].sort((a, b) => weight(b) - weight(a) || (b.to - b.from) - (a.to - a.from))
+    .slice(0, barsMax));
+  const endMs = Math.max(1, elapsedMs(timeline), ...all.map(bar => bar.to));
+  return all.length > 0 && el("div", {class: "history-bars"},
+    el("ol", null, all.filter(bar => kept.has(bar)).map(bar => drawBar(bar, endMs))),
+    el("div", {class: "history-scale", "aria-hidden": "true"},
+      el("span", null, ["0", duration(endMs / 2), duration(endMs)].map(text => el("span", null, text)))),
+    all.length > kept.size && el("p", {class: "dim help"}, `${all.length - kept.size} more operations are not drawn.`));
+}
+
+/* Returns the last step of each resource whose recovery ended with a failed operation. */
+export function unrecoveredOf(timeline) {
   const last = new Map();
-  for (const step of timeline?.steps || []) {
-    if (step.kind === "result" && ["start", "promote"].includes(step.operation?.task)) last.set(step.resource, step.operation.ok);
+  for (const step of timeline.steps) {
+    const {task, ok} = step.operation ?? {};
+    if (["start", "promote"].includes(task) || (task === "stop" && !ok)) last.set(step.resource, step);
   }
-  return [...last].filter(([, isOk]) => !isOk).map(([resource]) => resource);
+  /* Fencing stops whatever ran on the node. */
+  const isFenced = ({node, after_ms}) => timeline.steps.some(step =>
+    step.kind === "fencing" && step.operation && step.node === node && step.after_ms >= after_ms);
+  return [...last.values()].filter(step => !step.operation.ok && !(step.operation.task === "stop" && isFenced(step)));
+}
+
+export function outcomeOf(timeline) {
+  const time = duration(elapsedMs(timeline));
+  const failed = timeline.steps && !timeline.truncated ? unrecoveredOf(timeline).map(step => step.resource) : [];
+  if (!isOver(timeline)) return el("span", {class: "warn"}, `Recovery is in progress, for ${time} so far.`);
+  return failed.length ? el("span", {class: "bad"}, `Recovery of ${briefly(failed)} failed after ${time}.`)
+    : `The cluster was idle again after ${time}.`;
 }
 
 /* 'one' is an entry of the field "failovers" of the history. */
 export function drawFailover(one) {
-  const what = one.resource ? `${one.resource} failed${one.node ? ` on ${one.node}` : ""}`
-                            : `${one.node} ${one.was_online ? "became unclean" : "was lost"}`;
-  const isOver = Number.isInteger(one.settled_after_ms);
-  const timeline = query(`timeline ${one.id} ${isOver}`, () => ask("timeline", {id: one.id}),
-                         {refresh: isOver ? "never" : "change"}).value;
-  const failed = unrecoveredOf(timeline);
-  return el("div", {key: one.id},
-    el("p", null, el("strong", null, what), ` at ${clock(one.lost)}. `,
-      !isOver ? "Recovery is in progress."
-      : failed.length ? el("span", {class: "bad"},
-                           `Recovery of ${failed.join(", ")} failed after ${brief(one.settled_after_ms)}.`)
-      : `The cluster was idle again after ${brief(one.settled_after_ms)}.`),
-    timeline && picture(timeline));
+  const {value: timeline, error} = query(`timeline ${one.id} ${one.lost} ${isOver(one)}`,
+    () => ask("timeline", {id: one.id, lost: one.lost}), {refresh: isOver(one) ? "never" : "change"});
+  return el("div", {key: `${one.id} ${one.lost}`},
+    el("p", null, el("a", {class: "history-title", href: failoverPath(one)}, titleOf(one)), ` at ${clock(one.lost)}. `,
+      outcomeOf(timeline ?? one)),
+    error && failure(error),
+    timeline && drawBars(timeline, OVERVIEW_BARS_MAX));
 }

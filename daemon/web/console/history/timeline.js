@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Timeline: the page of one failover, while it is in progress and afterwards. */
+
+import {ask} from "../core/api.js";
+import {el} from "../core/dom.js";
+import {briefly, dateTime, sentence} from "../core/format.js";
+import {query, state} from "../core/state.js";
+import {card, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, table} from "../core/widgets.js";
+import {eventText, kindName} from "./event.js";
+import {POLL_MS, actionText, drawBars, duration, isOver, outcomeOf, planDuring, titleOf, unrecoveredOf} from "./failover.js";
+
+const BARS_MAX = 40;
+const ITEMS_MAX = 10;
+
+const list = (items, draw = item => item) => el("ul", {class: "list"},
+  items.slice(0, ITEMS_MAX).map(item => el("li", null, draw(item))),
+  items.length > ITEMS_MAX && el("li", {class: "dim"}, `and ${items.length - ITEMS_MAX} more`));
+
+const fact = (name, ...value) => [el("dt", {class: "dim"}, name), el("dd", null, value)];
+
+function causeOf(timeline) {
+  const first = timeline.steps.find(step => step.id === timeline.id);
+  if (timeline.resource) return ["An operation of ", resourceLink(timeline.resource), " failed", first ? `: ${first.text}` : "."];
+  return timeline.was_online ? [nodeLink(timeline.node), " was still online, but had to be fenced."]
+    : ["The cluster lost contact with ", nodeLink(timeline.node), ". Its resources can start elsewhere only after it is fenced."];
+}
+
+function drawSummary(timeline) {
+  const fencing = timeline.steps.findLast(step => step.kind === "fencing" && step.node === timeline.node);
+  const fencedMs = timeline.fence_done_after_ms;
+  return el("section", {id: "summary", class: "card", "aria-label": "Summary"}, el("dl", {class: "history-facts"},
+    fact("Detected", dateTime(timeline.lost)),
+    fact("Cause", causeOf(timeline)),
+    timeline.fence_cause && fact("Reason for fencing", sentence(timeline.fence_cause)),
+    fact("Fencing", fencing ? sentence(fencing.text)
+      : Number.isInteger(fencedMs) ? `The node was confirmed to be off after ${duration(fencedMs)}.`
+      : timeline.truncated ? "Unknown." : isOver(timeline) ? "None." : "None so far."),
+    fact("Result", outcomeOf(timeline)),
+    timeline.split_brain && fact("Split brain", el("span", {class: "bad"},
+      "The node was assumed to be off, but kept running. See SPLIT BRAIN in muster-recovery(7)."))));
+}
+
+const fencingWait = ({target, device, attempt, state: progress, reason, waiting_for}) => [
+  "Fencing of ", nodeLink(target), device && ` with device ${device}`, attempt > 1 && `, attempt ${attempt}`,
+  progress === "retrying" ? ", which has failed and will be retried." : ".",
+  reason && el("span", {class: "bad"}, ` Last error: ${reason}. `), waiting_for && ` Waiting for ${waiting_for}. `,
+  reason && link("Check the fence devices", "fencing"),
+];
+
+function drawWaits(timeline) {
+  const plan = planDuring(timeline);
+  const waits = [
+    !state.status.cluster.quorate && "Quorum. Start the missing nodes, or see muster-recovery(7).",
+    ...state.status.fencing.filter(one => !one.ended).map(fencingWait),
+    ...(plan?.flights ?? []).filter(one => one.resource && !one.interval).map(one =>
+      [`The ${one.task} of `, resourceLink(one.resource), ` on ${one.node}, with a timeout of ${duration(one.timeout)}.`]),
+  ].filter(Boolean);
+  const next = (plan?.actions ?? []).filter(one => one.kind === "resource" && !one.in_flight && one.task !== "monitor");
+  return el("div", {id: "waits"}, card("Waiting for",
+    waits.length ? list(waits) : plan && el("p", null, "No operation is running. See the problems in the ", link("overview", ""), "."),
+    next.length > 0 && el("p", {class: "dim"}, `Planned next: ${briefly(next.map(actionText))}.`)));
+}
+
+/* A resource that can run nowhere has no operation, so only the status shows it. */
+function drawUnrecovered(timeline) {
+  const failed = timeline.truncated ? [] : unrecoveredOf(timeline);
+  const down = state.status.down ?? [];
+  const reasonOf = id => state.status.resources.find(one => one.id === id)?.reason;
+  return el("div", {id: "unrecovered", class: "stack", hidden: failed.length + down.length === 0},
+    failed.length > 0 && card("Did not recover", list(failed, step => [resourceLink(step.resource), ": ", eventText(step)])),
+    down.length > 0 && card("Down now",
+      list(down, id => [resourceLink(id), reasonOf(id) && `: ${reasonOf(id)}`]),
+      el("p", {class: "dim help"}, "This is the current status. The cause can be this failover or another event.")));
+}
+
+const stepsTable = steps => table("Steps", ["After", "Kind", "Event"], steps.map(step =>
+  ({cells: [duration(step.after_ms), kindName(step), eventText(step)]})));
+
+export default ({id, lost}) => {
+  const page = pager(50);
+  let isFinal = false;
+  return () => {
+    const result = query(`failover ${id} ${lost}`, () => ask("timeline", {id, lost}),
+                         {refresh: isFinal ? "never" : POLL_MS});
+    isFinal = Boolean(result.value) && isOver(result.value);
+    return [
+      heading(result.value ? `Failover: ${titleOf(result.value)}` : "Failover", linkButton("All failovers", "failovers")),
+      loaded(result, timeline => [
+        drawSummary(timeline),
+        isOver(timeline) ? drawUnrecovered(timeline) : drawWaits(timeline),
+        el("div", {id: "timeline"}, card("Timeline", drawBars(timeline, BARS_MAX) || el("p", {class: "dim"}, "No operations."))),
+        el("div", {id: "steps", class: "history-log"}, card("Steps",
+          timeline.truncated && el("p", {class: "warn"}, "This failover had too many steps to record. For the later ones, see the ",
+            link("events", "events"), "."),
+          page(timeline.steps, stepsTable))),
+      ]),
+    ];
+  };
+};
