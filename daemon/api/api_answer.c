@@ -47,10 +47,10 @@ answer_permissions(struct mu_api *api, const struct mu_api_call *call)
 {
     const struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
 
-    if (!client.state || !client.state->config) {
+    if (!client.state) {
         mu_api_access_refuse(api, call->client, -EAGAIN,
                              "the permissions are unknown, because this node has no "
-                             "configuration yet; try again later");
+                             "cluster state yet; try again later");
         return;
     }
     mu_api_access_tell(api, call->client, mu_permissions_list(&client, &api->scratch));
