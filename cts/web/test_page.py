@@ -231,6 +231,35 @@ class Page(unittest.TestCase):
         browser.wait_text("#page", "result is unknown: <b>timed out</b>")
         self.assertNotIn("No findings", browser.read("#page"))
 
+    def test_actions_apply_to_what_is_configured(self):
+        """An instance of a clone and a part of a bundle have no settings of their own."""
+        browser, cluster = self.browser, self.cluster(example("degraded"))
+        pattern = cluster.status["resources"][1]
+        cluster.status["resources"] += [
+            {**pattern, "id": name, "kind": kind, "parent": parent} for name, kind, parent in (
+                ("box", "bundle", None), ("box-0", "replica", "box"), ("box-podman-0", "primitive", "box-0"))]
+        cluster.deeds["cleanup"] = lambda _: (0, PLAN, "")
+        self.enter(cluster)
+        for name, target in {"pgsql:1": "pgsql-ha", "pgsql": "pgsql-ha", "fs": "fs", "box-podman-0": "box",
+                             "ipmi-gamma": "ipmi-gamma"}.items():
+            browser.go(f"resource/{name}")
+            browser.choose("Clean up")
+            browser.wait_text("#plan", "cache")
+            self.assertEqual([one["resource"] for one in cluster.asked if one["do"] == "cleanup"][-1], target)
+
+    def test_paused_fencing_is_released_after_a_warning(self):
+        browser, cluster = self.browser, self.cluster(example("degraded"))
+        cluster.status["cluster"]["remote_fencing_paused"] = True
+        cluster.status["nodes"][2].update(kind="remote", fencing_paused=True)
+        cluster.deeds["fence-release"] = lambda _: (0, PLAN, "")
+        self.enter(cluster)
+        browser.choose("Release fencing")
+        browser.wait_text("dialog", "1 unreachable remote node")
+        browser.choose("Preview")
+        browser.fill("Type release to confirm", "release")
+        browser.apply()
+        self.assertEqual([one["preview"] for one in cluster.asked], [True, False])
+
     def test_door(self):
         """Without a login there is nothing; with one, only for the page itself."""
         browser, cluster = self.browser, self.cluster(example("degraded"))
@@ -264,7 +293,7 @@ class Page(unittest.TestCase):
         browser.type("anna")
         browser.press("Tab", 9)
         self.assertEqual(browser.evaluate("core/api.js", "call('/api/status').catch(error => error.message)"),
-                         "authentication required")
+                         "the login expired during this request; try again")
         self.assertEqual(browser.value("document.activeElement.name"), "password")
 
     def test_guessing_is_slow(self):

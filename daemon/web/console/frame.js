@@ -47,7 +47,7 @@ export function drawFrame({section, route}, content, onLogOut) {
   return [
     el("header", null,
       el("p", {id: "news", class: "unseen", role: "status"}, `${health.words}. `, first && `${first.what}: ${first.text}`),
-      el("div", {class: "row apart"},
+      el("div", {class: "row apart ops-top"},
         el("div", {class: "row"},
           el("strong", null, "Muster"), el("span", {id: "version", class: "dim"}, state.me.version),
           el("strong", {id: "cluster"}, state.status?.cluster.name),

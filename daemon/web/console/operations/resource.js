@@ -8,6 +8,7 @@ import {age, state} from "../core/state.js";
 import {configuredId, flatten, isFencing, noteOf, placesOf, stateOf, tallyOf, treeOf} from "../core/status.js";
 import {card, heading, link, nodeLink, pager, resourceLink, stateMark, table} from "../core/widgets.js";
 import {problemList} from "../overview/problems.js";
+import {definitionCard, definitionControls} from "../resources/definition.js";
 import {action, control, orReadOnly, startMaintenance} from "./control.js";
 import {facts} from "./filter.js";
 import {overrideList} from "./overrides.js";
@@ -98,7 +99,7 @@ export default ({id}) => {
     const family = new Set([...names, item.top.one.id, configuredId(item.one.parent ?? id)]);
     const overrides = state.status.overrides.filter(one => family.has(one.resource));
     return [
-      heading(id),
+      heading(id, definitionControls(id)),
       drawProblems(state.status.problems.filter(one => names.has(one.what))),
       el("div", {class: "columns"},
         el("div", {class: "stack"},
@@ -106,7 +107,8 @@ export default ({id}) => {
           item.below.length > 0 && el("div", {class: "ops-table"},
             card(item.one.kind === "group" ? "Members" : "Instances", page(own.slice(1), shown =>
               table("Members and instances", COLUMNS, shown.map(each => resourceRow(each, !item.below.includes(each)))))))),
-        el("div", {class: "stack"}, drawPlacement(item.top.one.kind === "bundle" ? item.top.one.id : configuredId(id), ids))),
+        el("div", {class: "stack"},
+          drawPlacement(item.top.one.kind === "bundle" ? item.top.one.id : configuredId(id), ids), definitionCard(id))),
     ];
   };
 };

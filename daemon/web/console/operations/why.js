@@ -26,7 +26,7 @@ export function placement() {
     one.nodes?.length > 0 && fold(one.instance, el("span", {class: "dim"}, "Scores by node"), () =>
       nodesPage(one.nodes, shown => el("ul", null, shown.map(scoreRow)))));
   return (resource, ids) => card("Placement",
-    loaded(query(`why ${resource}`, () => read("why", {resource}), {pauseMs: 1000}), all => {
+    loaded(query(`why ${resource}`, () => read("why", {resource})), all => {
       const own = all.filter(one => ids.has(one.instance));
       return page(own.length ? own : all, shown => el("ul", {class: "list", id: "why"}, shown.map(instanceRow)));
     }));

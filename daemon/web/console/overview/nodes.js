@@ -11,7 +11,8 @@ import {firstOf, groupBy} from "./fold.js";
 const CARDS_MAX = 8; /* Of members, and again of other nodes. */
 const NAMES_MAX = 60;
 
-export const hasManyRemote = nodes => nodes.filter(isRemote).length > CARDS_MAX;
+/* Returns the nodes that are too many to be shown one by one. */
+export const crowdedOf = nodes => new Set([...groupBy(nodes, isRemote).values()].filter(some => some.length > CARDS_MAX).flat());
 
 export const roleOf = node => [node.coordinator && "coordinator", isRemote(node) && `${node.kind} node`,
   node.connection_host && `connected to ${node.connection_host}`].filter(text => text).join(", ");
@@ -25,10 +26,10 @@ const nodeCard = node => el("li", {class: "card", key: node.name},
 
 export function drawNodes(fold) {
   const {nodes} = state.status;
-  const kinds = [...groupBy(nodes, isRemote).values()];
-  const folded = groupBy(kinds.filter(some => some.length > CARDS_MAX).flat(), node => `${node.kind} ${nodeState(node)[2]}`);
+  const crowded = crowdedOf(nodes);
+  const folded = groupBy(crowded, node => `${node.kind} ${nodeState(node)[2]}`);
   return el("ul", {id: "nodes", "aria-label": "Nodes"},
-    kinds.filter(some => some.length <= CARDS_MAX).flat().map(nodeCard),
+    nodes.filter(node => !crowded.has(node)).map(nodeCard),
     [...folded].map(([key, some]) => el("li", {class: "card", key},
       fold(key, [`${count(some.length, `${some[0].kind ?? "member"} node`)} `, stateMark(nodeState(some[0]))], () =>
         el("ul", null, firstOf(some, NAMES_MAX, node => el("li", null, nodeLink(node.name)), "#/nodes"))))));

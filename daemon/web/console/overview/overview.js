@@ -48,12 +48,15 @@ function drawFirstSteps(hasFencing) {
     el("p", null, "You may not add resources, and ACLs might hide some from you; ask an administrator."));
 }
 
+/* A probe that finds a resource running is not "ok" either. */
+const isFailure = ({operation}) => operation && !operation.ok && (operation.task !== "monitor" || operation.interval > 0);
+
 function drawEvents({notes}) {
   const shown = notes.filter(({kind, operation}) => EVENT_KINDS.includes(kind) ||
     (kind === "result" && operation && (!operation.interval || !operation.ok))).slice(-EVENTS_MAX).reverse();
   return !shown.length ? el("p", {class: "dim"}, "No recent events.") : el("ol", {id: "log"}, shown.map(note =>
     el("li", {key: note.id}, el("time", {class: "dim", datetime: note.at}, clock(note.at)),
-      el("span", {class: note.operation && !note.operation.ok && "bad"}, note.text))));
+      el("span", {class: isFailure(note) && "bad"}, note.text))));
 }
 
 function drawNewestFailover({failovers}) {

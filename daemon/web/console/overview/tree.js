@@ -7,10 +7,10 @@ import {age, state} from "../core/state.js";
 import {isHealthy, isRemote, noteOf, placesOf, stateOf, tallyOf} from "../core/status.js";
 import {pathTo, resourceLink, stateMark} from "../core/widgets.js";
 import {firstOf, groupBy} from "./fold.js";
-import {hasManyRemote} from "./nodes.js";
+import {crowdedOf} from "./nodes.js";
 
 const UNFOLDED_MAX = 14; /* More healthy resources are folded by node. */
-const ROWS_MAX = 25;
+const ROWS_MAX = UNFOLDED_MAX;
 const BELOW_MAX = 4;
 const MEMBERS_MAX = 8;
 const NAMES_MAX = 60;
@@ -25,7 +25,7 @@ const memberLinks = ({one, below}) => el("ol", {class: "note ops-members", "aria
   firstOf(below, MEMBERS_MAX, member => el("li", null, resourceLink(member.one.id)), pathTo("resource", one.id)));
 
 /* Healthy members and instances of 'item' have no row of their own. */
-export function serviceRow(item) {
+function serviceRow(item) {
   const one = item.one;
   const tally = tallyOf(item);
   const kind = one.promotable ? "promotable" : one.kind;
@@ -49,9 +49,9 @@ export function serviceRow(item) {
 /* Draws top-level items; 'href' is the view that lists all of them. */
 export function drawTree(items, fold, href) {
   const {nodes} = state.status;
-  const remote = new Set(hasManyRemote(nodes) ? nodes.filter(isRemote).map(node => node.name) : []);
+  const crowds = new Map([...crowdedOf(nodes)].map(node => [node.name, isRemote(node) ? "remote nodes" : "member nodes"]));
   const isFolded = ({one}) => items.length > UNFOLDED_MAX && one.kind === "primitive" && isHealthy(one) && one.nodes.length === 1;
-  const folded = groupBy(items.filter(isFolded), ({one}) => remote.has(one.nodes[0]) ? "remote nodes" : one.nodes[0]);
+  const folded = groupBy(items.filter(isFolded), ({one}) => crowds.get(one.nodes[0]) ?? one.nodes[0]);
   const rows = items.filter(item => !isFolded(item));
   /* What does not fit must not hide a failure. */
   const rank = item => item.one.failed ? 0 : isWell(item) ? 2 : 1;
@@ -59,7 +59,7 @@ export function drawTree(items, fold, href) {
   if (ranks.size) rows.sort((a, b) => ranks.get(a) - ranks.get(b));
   return [
     el("ul", null, firstOf(rows, ROWS_MAX, serviceRow, href)),
-    [...nodes.map(node => node.name), "remote nodes"].filter(node => folded.has(node)).map(node =>
+    [...folded.keys()].sort().map(node =>
       fold(`${href} ${node}`, stateMark(["good", "●", `${folded.get(node).length} started on ${node}`]), () =>
         el("ul", null, firstOf(folded.get(node), NAMES_MAX, ({one}) => el("li", null, resourceLink(one.id)), href)))),
   ];
