@@ -1,11 +1,17 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""How long a scrape and the first view of the page take with a thousand resources.
+"""Measures muster-web and the console with 1,000 resources: a scrape, the first view, a change
+on screen, and memory.
 
-Run it in the build tree, on a quiet machine. Of each measurement the fastest and the
-median are printed: what is above them is the work of others."""
+The console is measured with 200 nodes in a lab, with TLS and the real login service. Only musterd
+is played, so the time that it takes to compute a status is not included.
 
+Run it in the build tree, on a quiet machine. It prints the fastest and the median of each time."""
+
+import base64
+import hashlib
 import http.client
+import json
 import os
 import re
 import statistics
@@ -13,25 +19,36 @@ import subprocess
 import sys
 import tempfile
 import time
+from typing import Any
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, f"{HERE}/../web")
 from browser import Browser  # noqa: E402
-from cluster import PASSWORD, Cluster, free_address, large  # noqa: E402
+from cluster import Cluster, Daemon, free_address, generate, large, listen  # noqa: E402
+from console_lab import PASSWORD, Lab, serve  # noqa: E402
 
+NODES_COUNT = 200
 RESOURCES_COUNT = 1000
 SCRAPES_COUNT = 50
 VIEWS_COUNT = 15
-# When the first picture with the services was there, from the click on.
-FIRST_VIEW = """new Promise(done => new PerformanceObserver(list =>
-    list.getEntriesByName("first-contentful-paint").forEach(one => done(one.startTime)))
-    .observe({type: "paint", buffered: true}))"""
+SOCKET = "/run/muster/musterd.sock"
+# painted(test) resolves to the time of the first frame after test() has become true.
+PAINTED = """window.painted = test => new Promise(done => new MutationObserver((_, observer) => {
+    if (!test()) return;
+    observer.disconnect();
+    requestAnimationFrame(() => scheduler.postTask(() => done(performance.now()), {priority: "user-blocking"}));
+}).observe(document, {subtree: true, childList: true, characterData: true}));
+window.firstView = painted(() => document.querySelector("#services li"));"""
+DOWNLOADS = """performance.getEntriesByType("resource")
+    .filter(one => one.name.includes("/console/") && one.transferSize).length"""
+# A process that serves a request is short-lived, so look at all of them many times.
+LOGIN_MEMORY = "for i in $(seq 100); do grep -h VmHWM $(pgrep muster-web-logi | sed 's,.*,/proc/&/status,'); done; :"
 
 
-def tell(what: str, times_ms: list[float], budget_ms: int) -> None:
+def tell(what: str, times_ms: list[float], budget_ms: int | None = None) -> None:
     print(f"{what}: {min(times_ms):.1f} ms, median {statistics.median(times_ms):.1f} ms"
-          f" (at most {budget_ms})", flush=True)
+          + (f" (at most {budget_ms})" if budget_ms else ""), flush=True)
 
 
 def scrape(address: str) -> int:
@@ -54,25 +71,7 @@ def measure_scrapes(address: str) -> None:
     tell(f"a scrape of {size // 1024} KiB", times, 20)
 
 
-def measure_views(cluster: Cluster) -> None:
-    with Browser() as browser:
-        browser.open(f"http://{cluster.address}/")
-        browser.log_in("anna", PASSWORD)
-        browser.wait("!!document.querySelector('#services .folded')")
-        times: list[float] = []
-        works: list[float] = []
-        browser.send("Performance.enable", timeDomain="threadTicks")
-        for _ in range(VIEWS_COUNT):
-            browser.open(f"http://{cluster.address}/")
-            browser.wait("!!document.querySelector('#services .folded')")
-            times.append(browser.value(FIRST_VIEW))
-            works += [one["value"] * 1000 for one in browser.send("Performance.getMetrics")["metrics"]
-                      if one["name"] == "TaskDuration"]
-        tell("the first view of the page", times, 100)
-        tell("processor time of the browser for it", works, 100)
-
-
-def main() -> None:
+def measure_metrics() -> None:
     with tempfile.TemporaryDirectory() as folder:
         cib = subprocess.run([sys.executable, f"{HERE}/make_cib.py", str(RESOURCES_COUNT), "16"],
                              check=True, capture_output=True).stdout
@@ -86,11 +85,91 @@ def main() -> None:
         with Cluster(large(RESOURCES_COUNT), "--metrics", metrics,
                      path=f"{folder}:{os.environ['PATH']}") as cluster:
             measure_scrapes(metrics)
-            measure_views(cluster)
-            with open(f"/proc/{cluster.process.pid}/status", encoding="ascii") as status:
-                found = re.search(r"VmHWM:\s+(\d+)", status.read())
-            print(f"muster-web: at most {int(found[1]) / 1024 if found else 0:.1f} MiB (at most 16)")
+
+
+def processor_ms(browser: Browser) -> float:
+    """The processor time of the page's main thread since it was loaded."""
+    return next(float(one["value"]) * 1000 for one in browser.send("Performance.getMetrics")["metrics"]
+                if one["name"] == "TaskDuration")
+
+
+def measure_views(browser: Browser, address: str, cache: str) -> None:
+    times, works = [], []
+    for _ in range(VIEWS_COUNT):
+        if cache == "cold":
+            browser.send("Network.clearBrowserCache")
+        browser.value("window.isOld = true")
+        browser.open(address)
+        times.append(browser.wait("!window.isOld && window.firstView"))
+        works.append(processor_ms(browser))
+        time.sleep(0.3)
+    tell(f"first view, {cache} cache ({browser.value(DOWNLOADS)} files downloaded)", times, 200)
+    tell("  processor time of the page", works)
+
+
+def measure_changes(browser: Browser, daemon: Daemon) -> None:
+    """A resource stops or starts. The cluster's name shows that this status is on screen."""
+    times, works = [], []
+    for i in range(VIEWS_COUNT):
+        time.sleep(0.3)
+        name = f"change-{i}"
+        browser.value(f"""window.change = painted(() => document.querySelector("#cluster")?.textContent === "{name}")
+            .then(time => performance.timeOrigin + time); 0""")
+        before = processor_ms(browser)
+        with daemon.daemon_lock:
+            daemon.status["cluster"]["name"] = name
+            daemon.status["resources"][4].update(
+                {"state": "started", "role": "Started", "nodes": ["node1"]} if i % 2 else
+                {"state": "stopped", "role": "Stopped", "nodes": []})
+            begun_ms = time.time() * 1000
+            daemon.tell()
+        times.append(browser.value("change") - begun_ms)
+        works.append(processor_ms(browser) - before)
+    tell("a change, from the event to the screen", times, 100)
+    tell("  processor time of the page", works)
+
+
+def measure_memory(browser: Browser, lab: Any) -> None:
+    def sizes_mib(script: str) -> list[float]:
+        return [int(size) / 1024 for size in re.findall(r"VmHWM:\s+(\d+)", lab.shell("node1", script))]
+
+    browser.value("""setInterval(() => fetch("/api/status", {headers: {"X-Muster-Token": localStorage.token}})
+        .then(response => response.text()), 20)""")
+    logins = sizes_mib(LOGIN_MEMORY)
+    print(f"muster-web: {sizes_mib('cat /proc/$(cat /run/muster-web.pid)/status')[0]:.1f} MiB (at most 24)")
+    print(f"login service: {logins[0]:.1f} MiB per session; its largest process has {max(logins):.1f} MiB")
+
+
+def trust(lab: Any) -> str:
+    """The browser's option to trust the certificate. It caches nothing from an untrusted server."""
+    key = "".join(lab.shell("node1", "openssl pkey -in /run/key.pem -pubout").splitlines()[1:-1])
+    digest = hashlib.sha256(base64.b64decode(key)).digest()
+    return f"--ignore-certificate-errors-spki-list={base64.b64encode(digest).decode()}"
+
+
+def measure_console() -> None:
+    daemon = Daemon(*generate(NODES_COUNT, RESOURCES_COUNT))
+    print(f"a status of {len(json.dumps(daemon.status)) // 1024} KiB")
+    with Lab(1) as lab:  # type: ignore[no-untyped-call]
+        lab.wait_online()
+        lab.stop_daemon("node1")
+        lab.shell("node1", f"mkdir -p {os.path.dirname(SOCKET)}; rm -f {SOCKET}")
+        listen(lab.root("node1") + SOCKET, daemon.play_daemon)
+        os.chmod(lab.root("node1") + SOCKET, 0o666)
+        address = serve(lab, "node1")
+        with Browser(trust(lab), place=lambda command: lab.command_in("client", command)) as browser:
+            browser.send("Page.addScriptToEvaluateOnNewDocument", source=PAINTED)
+            browser.send("Performance.enable", timeDomain="threadTicks")
+            browser.look(1400, 900, False)
+            browser.open(address)
+            browser.log_in("anna", PASSWORD)
+            browser.wait("firstView")
+            for cache in "cold", "warm":
+                measure_views(browser, address, cache)
+            measure_changes(browser, daemon)
+            measure_memory(browser, lab)
 
 
 if __name__ == "__main__":
-    main()
+    measure_metrics()
+    measure_console()

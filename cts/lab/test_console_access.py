@@ -145,7 +145,8 @@ class Access(ConsoleTest):
                     break
             else:
                 self.fail(f"no valid sample of {action.verb}: {texts[-1]}")
-        self.assertEqual(self.secrets_in("".join(texts)), SECRETS)
+        # Not even the owner gets a job's environment; the job has made its output from it.
+        self.assertLessEqual(set(SECRETS) - set(self.secrets_in("".join(texts))), {"s3cret-environment"})
 
     def test_a_viewer_changes_nothing_and_sees_no_secret(self):
         requests = self.readings() + [

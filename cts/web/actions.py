@@ -16,14 +16,14 @@ class Action(NamedTuple):
     fields: dict[str, str]  # {key: the macro that declares it}
 
 
-def source(name: str) -> str:
+def read(name: str) -> str:
     with open(f"{TOP}/{name}", encoding="utf-8") as file:
         return file.read()
 
 
 def actions() -> list[Action]:
     found = []
-    for row in source("daemon/web/action.def").split("\nACTION(")[1:]:
+    for row in read("daemon/web/action.def").split("\nACTION(")[1:]:
         verb, effect, rest = row.split(",", 2)
         found.append(Action(verb.strip('"'), effect.strip(),
                             {key: macro for macro, key in re.findall(r'([A-Z_]+)\("([^"]+)"', rest)}))
@@ -32,10 +32,10 @@ def actions() -> list[Action]:
 
 def questions() -> list[str]:
     """The requests of muster-api(7) that POST /api/ask forwards."""
-    table = source("daemon/web/login.c").split("allowed[] = {")[1].split("}")[0]
+    table = read("daemon/web/login.c").split("allowed[] = {")[1].split("}")[0]
     return re.findall(r'"([^"]+)"', table)
 
 
 def routes() -> list[tuple[str, str]]:
     """Each as (path, method)."""
-    return re.findall(r'\{"(/api/[^"]+)", "([A-Z]+)"', source("daemon/web/site.c"))
+    return re.findall(r'\{"(/api/[^"]+)", "([A-Z]+)"', read("daemon/web/site.c"))

@@ -101,69 +101,38 @@ def free_address() -> str:
         return f"127.0.0.1:{probe.getsockname()[1]}"
 
 
-class Cluster:
-    """Serves the page at 'address' as long as the block lasts."""
+def listen(path: str, play: Callable[[socket.socket], None]) -> None:
+    listener = socket.socket(socket.AF_UNIX)
+    listener.bind(path)
+    listener.listen()
 
-    def __init__(self, status: Any, *options: str, program: str = "daemon/web/muster-web",
-                 path: str | None = None, cib: str | None = None) -> None:
+    def run() -> None:
+        while True:
+            connection, _ = listener.accept()
+            threading.Thread(target=play, args=(connection,), daemon=True).start()
+
+    threading.Thread(target=run, daemon=True).start()
+
+
+class Daemon:
+    """What musterd answers."""
+
+    def __init__(self, status: Any, cib: str | None = None) -> None:
         self.status = status
         self.cib = cib or CIB.format(nodes="", resources="", constraints="")
         # {request of muster-api(7): its result, or a function of the request}; replaces the default.
         self.answers: dict[str, Any] = {}
         self.history: Any = {"notes": [], "failovers": []}
         self.timelines: dict[str, Any] = {}
-        # {verb: function of a request that gives code, answer and remarks}
-        self.deeds: dict[str, Callable[[Any], tuple[int, Any, str]]] = {}
-        self.asked: list[Any] = []  # What was to be done.
         self.may_change = True
         self.sees_all = True  # Of the user muster-web.
         self.hello_lock = threading.Lock()  # Held by a test to delay the permissions.
         self.daemon_lock = threading.Lock()  # Held by a test to make musterd hang.
         self.followers: list[socket.socket] = []
-        self.folder = tempfile.mkdtemp(prefix="muster-web.")
-        self.serve("musterd", self.play_daemon)
-        self.serve("login", self.play_login)
-        self.address = free_address()
-        # pylint: disable-next=consider-using-with
-        self.process = subprocess.Popen(
-            [program, "--page", self.address, "--login", f"{self.folder}/login", *options],
-            env={**os.environ, "MUSTER_SOCKET": f"{self.folder}/musterd",
-                 "PATH": path or os.environ["PATH"]})
-
-    def __enter__(self) -> "Cluster":
-        host, port = self.address.split(":")
-        deadline = time.monotonic() + 30
-        while True:
-            try:
-                socket.create_connection((host, int(port))).close()
-                return self
-            except OSError:
-                if self.process.poll() is not None or time.monotonic() > deadline:
-                    raise
-                time.sleep(0.01)
-
-    def __exit__(self, *_: object) -> None:
-        self.process.terminate()
-        self.process.wait(10)
-        shutil.rmtree(self.folder)
-
-    def serve(self, name: str, play: Callable[[socket.socket], None]) -> None:
-        listener = socket.socket(socket.AF_UNIX)
-        listener.bind(f"{self.folder}/{name}")
-        listener.listen()
-
-        def run() -> None:
-            while True:
-                connection, _ = listener.accept()
-                threading.Thread(target=play, args=(connection,), daemon=True).start()
-
-        threading.Thread(target=run, daemon=True).start()
 
     def tell(self) -> None:
         for one in self.followers:
             write_frame(one, EVENT, {"event": "status"})
-
-    # -- the other side of the sockets
 
     def answer(self, question: Any) -> Any:
         """The response to a request of muster-api(7)."""
@@ -201,6 +170,43 @@ class Cluster:
                 return
             if question["request"] == "events":
                 self.followers.append(connection)
+
+
+class Cluster(Daemon):
+    """Serves the page at 'address' as long as the block lasts."""
+
+    def __init__(self, status: Any, *options: str, program: str = "daemon/web/muster-web",
+                 path: str | None = None, cib: str | None = None) -> None:
+        super().__init__(status, cib)
+        # {verb: function of a request that gives code, answer and remarks}
+        self.deeds: dict[str, Callable[[Any], tuple[int, Any, str]]] = {}
+        self.asked: list[Any] = []  # What was to be done.
+        self.folder = tempfile.mkdtemp(prefix="muster-web.")
+        listen(f"{self.folder}/musterd", self.play_daemon)
+        listen(f"{self.folder}/login", self.play_login)
+        self.address = free_address()
+        # pylint: disable-next=consider-using-with
+        self.process = subprocess.Popen(
+            [program, "--page", self.address, "--login", f"{self.folder}/login", *options],
+            env={**os.environ, "MUSTER_SOCKET": f"{self.folder}/musterd",
+                 "PATH": path or os.environ["PATH"]})
+
+    def __enter__(self) -> "Cluster":
+        host, port = self.address.split(":")
+        deadline = time.monotonic() + 30
+        while True:
+            try:
+                socket.create_connection((host, int(port))).close()
+                return self
+            except OSError:
+                if self.process.poll() is not None or time.monotonic() > deadline:
+                    raise
+                time.sleep(0.01)
+
+    def __exit__(self, *_: object) -> None:
+        self.process.terminate()
+        self.process.wait(10)
+        shutil.rmtree(self.folder)
 
     def play_login(self, connection: socket.socket) -> None:
         login = read_frame(connection)

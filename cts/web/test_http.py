@@ -5,18 +5,23 @@
 import http.client
 import json
 import os
+import re
 import socket
 import sys
 import tempfile
+import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor, as_completed
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from actions import actions, questions, read, routes  # noqa: E402
 from cluster import PASSWORD, Cluster, example, free_address  # noqa: E402
 
 SKIPPED = 77
 PROGRAM = "daemon/web/muster-web"
+BODY_SIZE_MAX = 4 << 20
 
 
 def request(address, path, body=None, source=1, **headers):
@@ -37,8 +42,9 @@ class Http(unittest.TestCase):
 
     def setUp(self):
         self.open = free_address()
-        self.page = self.enterContext(
-            Cluster(example("healthy"), "--metrics", self.open, program=PROGRAM)).address
+        self.cluster = self.enterContext(
+            Cluster(example("healthy"), "--metrics", self.open, program=PROGRAM))
+        self.page = self.cluster.address
 
     def log_in(self, user, source=1):
         return request(self.page, "/api/login", {"user": user, "password": PASSWORD}, source)
@@ -98,6 +104,82 @@ class Http(unittest.TestCase):
 
     def test_long_request_is_refused(self):
         self.assertEqual(request(self.page, "/api/login", {"user": "a" * 5000}).status, 413)
+        response = request(self.page, "/api/do", {"do": "apply", "text": "a" * BODY_SIZE_MAX},
+                           **self.token("anna"))
+        self.assertEqual(response.status, 413)
+        self.assertIn("the limit is 4096 KiB", response.text)
+
+    def token(self, user, source=1):
+        login = request(self.page, "/api/login", {"user": user, "password": PASSWORD, "token": True}, source)
+        return {"X-Muster-Token": json.loads(login.text)["token"]}
+
+    def test_a_large_request_of_an_expired_session_asks_for_a_login(self):
+        self.assertEqual(request(self.page, "/api/do", {"do": "apply", "text": "a" * 100000},
+                                 **{"X-Muster-Token": "gone.gone"}).status, 401)
+
+    def test_large_requests_share_a_budget(self):
+        tokens = [self.token(f"user{i}", 10 + i) for i in range(16)]
+        large = {"do": "apply", "text": "a" * (BODY_SIZE_MAX - 100)}
+        release = threading.Event()
+        self.cluster.deeds = {"apply": lambda _: (int(not release.wait(60)), None, ""),
+                              "stop": lambda _: (0, None, "")}
+        with ThreadPoolExecutor(len(tokens)) as pool:
+            self.addCleanup(release.set)
+            done = as_completed([pool.submit(request, self.page, "/api/do", large, **one) for one in tokens], 60)
+            self.assertEqual([next(done).result().status for _ in range(14)], [503] * 14)
+            self.assertEqual(request(self.page, "/api/do", {"do": "stop"}, **tokens[0]).status, 200)
+            release.set()
+            self.assertEqual([one.result().status for one in done], [200] * 2)
+        deadline = time.monotonic() + 30
+        while request(self.page, "/api/do", large, **tokens[0]).status != 200:
+            self.assertLess(time.monotonic(), deadline, "the budget is never released")
+        with open(PROGRAM, "rb") as program, open(f"/proc/{self.cluster.process.pid}/status", "rb") as status:
+            if b"__asan_init" not in program.read():
+                self.assertLess(int(re.search(rb"VmHWM:\s+(\d+)", status.read())[1]), 24 * 1024)
+
+    def test_users_behind_one_address_do_not_starve_each_other(self):
+        token = self.token("anna")
+        modules = re.findall(r'"modulepreload" href="([^"]+)"', request(self.page, "/").text)
+        self.assertLessEqual({"main.js", "dom.js", "overview.js"}, {os.path.basename(one) for one in modules})
+        self.assertIn(429, (request(self.page, "/api/me").status for _ in range(5000)))
+        self.assertEqual({request(self.page, path, **token).status for path in ["/api/status"] * 100}, {200})
+        self.assertEqual({request(self.page, path).status for path in modules * 10}, {200})
+        host, port = self.page.split(":")
+        for _ in range(6 * 12):
+            self.enterContext(socket.create_connection((host, int(port))))
+        self.assertEqual(request(self.page, "/api/status", **token).status, 200)
+
+    def test_hidden_events_do_not_silence_the_stream(self):
+        self.cluster.sees_all = False
+        connection = http.client.HTTPConnection(self.page, timeout=30)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/api/events", headers=self.token("anna"))
+        deadline = time.monotonic() + 60
+        stream, count = connection.getresponse(), 0
+        while count < 4:
+            count += b"changed" in stream.readline()
+            self.assertLess(time.monotonic(), deadline)
+
+
+class Manual(unittest.TestCase):
+    """muster-web-api(7) agrees with the server's tables."""
+
+    @staticmethod
+    def section(title):
+        return read("man/muster-web-api.7").split(f".Sh {title}\n")[1].split("\n.Sh ")[0]
+
+    def test_actions(self):
+        self.assertEqual(
+            {verb: set(fields.split()) - {"Ar", "Op"}
+             for verb, fields in re.findall(r"^\.It Ic (\S+)(.*)", self.section("ACTIONS"), re.M)},
+            {one.verb: set(one.fields) for one in actions()})
+
+    def test_routes(self):
+        text = self.section("ROUTES")
+        self.assertCountEqual([(path, method) for method, path in re.findall(r"^\.It (GET|POST) ([\w/-]+)", text, re.M)],
+                              routes())
+        self.assertCountEqual(re.findall(r"^\.Ic ([\w-]+)", text.split("/api/ask")[1].split(".It ")[0], re.M),
+                              questions())
 
 
 class Metrics(unittest.TestCase):
