@@ -6,7 +6,8 @@ on screen, and memory.
 The console is measured with 200 nodes in a lab, with TLS and the real login service. Only musterd
 is played, so the time that it takes to compute a status is not included.
 
-Run it in the build tree, on a quiet machine. It prints the fastest and the median of each time."""
+usage: web.py [REPETITIONS], in the build tree, on a quiet machine.
+It prints the fastest and the median of each time."""
 
 import base64
 import hashlib
@@ -31,7 +32,7 @@ from console_lab import PASSWORD, Lab, serve  # noqa: E402
 NODES_COUNT = 200
 RESOURCES_COUNT = 1000
 SCRAPES_COUNT = 50
-VIEWS_COUNT = 15
+VIEWS_COUNT = int(sys.argv[1]) if len(sys.argv) > 1 else 15
 SOCKET = "/run/muster/musterd.sock"
 # painted(test) resolves to the time of the first frame after test() has become true.
 PAINTED = """window.painted = test => new Promise(done => new MutationObserver((_, observer) => {

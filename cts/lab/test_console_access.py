@@ -37,12 +37,14 @@ SAMPLES = {
     "class": "ocf", "provider": "heartbeat", "agent": DUMMY,
     "text": f"primitive extra {DUMMY}\nproperty stonith-enabled=false\n",
     "job": "1", "script": "#!/bin/sh\ntrue\n", "name": "sample", "array": "1-2", "queue": "default",
+    "need": ["cpu=1"], "limit": "1h", "retries": "1", "at": "2h", "command": "true",
+    "expression": "daily", "timezone": "UTC",
 }
 USAGE_ERROR = 2
 LISTS = ("NAMES", "OPTIONAL_NAMES", "VALUES")
-REQUIRED = ("NAME", "NAMES", "INPUT", "COMMAND")
+REQUIRED = ("NAME", "NAMES", "INPUT", "TEXT")
 # The commands run in the directory "/".
-PATHS = ["/probe", "probe", "--file=/probe", "lsb:../../probe", "stonith:../../probe"]
+PATHS = ["/probe", "probe", "--file=/probe", "../../../probe", "lsb:../../probe", "stonith:../../probe"]
 TEXTS = ["primitive x lsb:../../probe", "primitive x stonith:../../probe", "alert x /probe",
          '<configuration><crm_config/><nodes/><resources><primitive id="x" class="stonith" '
          'type="../../probe"/></resources><constraints/></configuration>',
@@ -171,7 +173,7 @@ class Access(ConsoleTest):
             self.send("anna", [
                 ("/api/do", {**least, key: [value] if macro in LISTS else value})
                 for key, macro in fields.items() if macro != "FLAG"
-                for value in (TEXTS if macro == "INPUT" else PATHS[:3] if macro.startswith("VALUE") else PATHS)])
+                for value in (TEXTS if macro == "INPUT" else PATHS[:4] if macro.startswith("VALUE") else PATHS)])
             self.assertEqual(self.lab.shell("node2", "stat -c '%X %Y' /probe").split(), ["1000"] * 2, action.verb)
         if self.lab.shell("node2", "cat /probe >/dev/null; stat -c %X /probe").strip() == "1000":
             self.skipTest("the file system does not record reads")
