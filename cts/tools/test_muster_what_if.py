@@ -218,6 +218,38 @@ class WhatIfTest(OnFile):
                          [{"rsc": "web",
                            "reason": "ticket gold is not granted (constraint web-t)"}])
 
+    def last_step(self, *events):
+        answer = json.loads(self.good("--format", "json", "simulate", "--brief", *events))
+        self.assertEqual(list(answer), ["steps"])
+        self.assertNotIn("actions", answer["steps"][-1])
+        return answer["steps"][-1]
+
+    def test_outcomes_of_a_recovery(self):
+        step = self.last_step("node-down", "n1")
+        self.assertEqual(step["fencing"], [{"node": "n1", "obstacle": None}])
+        self.assertEqual(step["outcomes"][0], {
+            "rsc": "db", "outcome": "moves", "from": "n1", "to": "n2", "was_promoted": False,
+            "promoted": False, "reason": None, "downtime_ms": 62300, "measured": False})
+        step = self.last_step("fail", "db")
+        self.assertEqual([(one["rsc"], one["outcome"]) for one in step["outcomes"]],
+                         [("db", "restarts"), ("web", "restarts")])
+        self.assertFalse(step["unmonitored"])
+        self.assertTrue(self.last_step("fail", "power")["unmonitored"])
+
+    def test_outcomes_include_resources_on_an_unfenced_node(self):
+        for events, reason in ((("fence-fail", "power"), "no working device can fence node n1"),
+                               (("node-down", "n3"), "quorum")):
+            outcomes = {one["rsc"]: one for one in self.last_step(*events, "node-down", "n1")["outcomes"]}
+            for name in ("db", "web"):
+                self.assertEqual((outcomes[name]["outcome"], outcomes[name]["to"]), ("blocked", None))
+                self.assertIn(reason, outcomes[name]["reason"])
+
+    def test_brief_omits_the_actions(self):
+        text = self.good("simulate", "--brief", "node-down", "n1")
+        self.assertIn("    db: n1 -> n2\n", text)
+        self.assertNotIn("start db", text)
+        self.refused("simulate", "--brief", holds="requires an event", code=2)
+
     def test_actions_name_what_the_agent_is_given(self):
         """Who reviews a change wants to see the address that is brought up;
         what no agent is asked for has neither timeout nor parameters."""

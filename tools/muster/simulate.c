@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "explain/annotate.h"
+#include "tools/common/arguments.h"
 #include "tools/common/job_loss.h"
 #include "tools/common/output.h"
 #include "tools/common/read_cib.h"
@@ -125,6 +126,9 @@ events_run(struct mu_simulation *simulation, int argc, char **argv,
             if (*ret_count == 0) {
                 mu_muster_simulate_step(simulation, NULL, 0, steps);
             }
+            /* A copy, because some events change the snapshot in place. */
+            simulation->previous = mu_arena_copy(&tool->arena, simulation->snapshot,
+                                                 sizeof(*simulation->snapshot));
             code = mu_muster_simulate_event(simulation, length, argv + i);
             if (!code) {
                 mu_muster_simulate_step(simulation,
@@ -148,10 +152,19 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
     unsigned count = 0;
     int code = snapshot_read(tool, path, cib, &simulation->snapshot);
 
+    simulation->is_brief = mu_arguments_has(tool, "--brief");
     if (code == MU_TOOL_OK) {
         code = events_run(simulation, argc, argv, steps, &count);
     }
-    if (code == MU_TOOL_OK && (tool->is_json || count == 0)) {
+    if (code == MU_TOOL_OK && simulation->is_brief && count == 0) {
+        code = mu_tool_usage(tool, "missing argument: option --brief requires an event, "
+                                   "such as \"node-down NODE\"");
+    } else if (code == MU_TOOL_OK && simulation->is_brief && tool->is_json) {
+        json_t *answer = json_pack("{s:O}", "steps", steps);
+
+        mu_tool_print_json(answer);
+        json_decref(answer);
+    } else if (code == MU_TOOL_OK && (tool->is_json || count == 0)) {
         const struct mu_plan *plan =
             mu_annotate_plan(&tool->arena, simulation->snapshot,
                              MU_SCHED_BARE | MU_SCHED_SCORES);

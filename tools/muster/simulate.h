@@ -24,9 +24,12 @@
 struct mu_simulation {
     struct mu_tool *tool;
     struct mu_snapshot *snapshot;
+    const struct mu_snapshot *previous; /* The state before the newest event; or null. */
     bool *broken; /* By configured resource: fence devices that do not work. */
     bool is_check; /* Only whether the words make sense. */
     const char *resets; /* Which nodes the newest event makes reset themselves; or null. */
+    bool is_unmonitored; /* The newest event is a failure that no monitor would detect. */
+    bool is_brief;       /* Actions and the final state are omitted. */
     bool has_told; /* A step was printed. */
     json_t *jobs;  /* That run now; null: none, or a file is looked at. */
     struct mu_audit_facts facts; /* What a live cluster knows about its fencing. */

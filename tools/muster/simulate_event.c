@@ -243,6 +243,31 @@ quorum_count(struct mu_snapshot *snapshot, uint32_t before)
     }
 }
 
+/* Applies Corosync's own votes, which are known for a live cluster, to the loss of nodes. */
+static void
+quorum_count_votes(struct mu_simulation *simulation, bool was_quorate)
+{
+    const struct mu_votes *votes = simulation->facts.votes;
+    const struct mu_status *status = simulation->snapshot->status;
+    struct mu_arena *arena = &simulation->tool->arena;
+    struct mu_votes left = *votes;
+    struct mu_votes_node *nodes = mu_arena_new(arena, struct mu_votes_node, votes->nodes_count + 1);
+
+    memcpy(nodes, votes->nodes, votes->nodes_count * sizeof(*nodes));
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        uint32_t voter = mu_votes_find(votes, status->nodes[i].name);
+
+        if (voter == MU_CONFIG_NONE) {
+            continue;
+        }
+        /* A node that has joined in the simulation is taken to reach the quorum device. */
+        nodes[voter].has_device_vote = nodes[voter].has_device_vote || !nodes[voter].is_member;
+        nodes[voter].is_member = status->nodes[i].is_member;
+    }
+    left.nodes = nodes;
+    simulation->snapshot->is_quorate = was_quorate && mu_votes_keep_quorum(&left, NULL);
+}
+
 /* Other nodes can lose their leases with the voter. */
 static struct mu_snapshot *
 node_lose(struct mu_simulation *simulation, uint32_t node)
@@ -297,6 +322,7 @@ node_happen(struct mu_simulation *simulation, char **words, int count)
     struct mu_arena *arena = &simulation->tool->arena;
     struct mu_snapshot *snapshot = simulation->snapshot;
     uint32_t before = members_count(snapshot);
+    bool was_quorate = snapshot->is_quorate;
     uint32_t node;
 
     (void)count;
@@ -313,6 +339,9 @@ node_happen(struct mu_simulation *simulation, char **words, int count)
                                ? node_lose(simulation, node)
                                : mu_inject_node_joined(arena, snapshot, node);
     quorum_count(simulation->snapshot, before);
+    if (simulation->facts.votes && strcmp(words[0], "node-down") == 0) {
+        quorum_count_votes(simulation, was_quorate);
+    }
     return MU_TOOL_OK;
 }
 
@@ -427,6 +456,18 @@ place_find(struct mu_simulation *simulation, const char *word,
     return MU_TOOL_OK;
 }
 
+/* The connection to a remote node is monitored by the daemon itself. */
+static bool
+is_monitored(const struct mu_config_resource *resource)
+{
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (resource->ops[i].interval_ms > 0 && !resource->ops[i].is_off) {
+            return true;
+        }
+    }
+    return resource->remote_node != MU_CONFIG_NONE;
+}
+
 static int
 fail_happen(struct mu_simulation *simulation, char **words, int count)
 {
@@ -449,6 +490,7 @@ fail_happen(struct mu_simulation *simulation, char **words, int count)
                                 "%s start\"",
                                 words[1], words[1]);
         }
+        simulation->is_unmonitored = !is_monitored(failing);
         simulation->snapshot = mu_inject_resource_failed(
             &tool->arena, simulation->snapshot, place.node, place.history,
             false);

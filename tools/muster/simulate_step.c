@@ -13,6 +13,7 @@
 #include "tools/common/output.h"
 #include "tools/muster/simulate.h"
 #include "tools/muster/simulate_match.h"
+#include "tools/muster/simulate_outcome.h"
 #include "whatif/audit.h"
 #include "whatif/downtime.h"
 #include "whatif/fenceable.h"
@@ -32,6 +33,8 @@ struct step {
     uint32_t actions_count;      /* But for points of order. */
     json_t *actions;             /* Null: they are printed. */
     json_t *downtime;
+    json_t *fencing;
+    struct mu_simulate_timeline timeline;
 };
 
 static bool
@@ -125,6 +128,17 @@ downtime_tell(struct step *step, const struct mu_plan *plan,
                   "measured", one->unmeasured == MU_PLAN_NONE, "text", text));
 }
 
+static void
+fencing_add(struct step *step, const struct mu_action *action, const char *obstacle)
+{
+    if (step->fencing && action->kind == MU_ACTION_FENCE && action->task != MU_TASK_FENCE_ON) {
+        (void)json_array_append_new(
+            step->fencing, json_pack("{s:s, s:s?}", "node",
+                                     step->simulation->snapshot->status->nodes[action->node].name,
+                                     "obstacle", obstacle));
+    }
+}
+
 /* Carries out what can be of the plan. */
 static void
 round_do(struct step *step, const struct mu_plan *plan)
@@ -144,7 +158,8 @@ round_do(struct step *step, const struct mu_plan *plan)
         if (action->kind == MU_ACTION_PSEUDO) {
             continue;
         }
-        if (step->actions) {
+        fencing_add(step, action, obstacles[i]);
+        if (step->actions && !simulation->is_brief) {
             json_t *one = mu_muster_simulate_action_json(before, action,
                                                          step->actions_count);
 
@@ -155,7 +170,7 @@ round_do(struct step *step, const struct mu_plan *plan)
             (void)json_object_del(one, "after"); /* Numbers of one plan. */
             (void)json_object_del(one, "runs_until");
             (void)json_array_append_new(step->actions, one);
-        } else {
+        } else if (!simulation->is_brief) {
             const char *wait = mu_why_wait(&waits, i, false);
 
             mu_muster_simulate_print_action(
@@ -173,6 +188,7 @@ round_do(struct step *step, const struct mu_plan *plan)
     for (uint32_t i = 0; i < downtimes->count; i++) {
         downtime_tell(step, possible, &downtimes->items[i], i == 0);
     }
+    mu_simulate_timeline_add(&step->timeline, downtimes);
     simulation->snapshot = mu_inject_plan(arena, before, possible);
 }
 
@@ -377,26 +393,69 @@ waiting_tell(const struct step *step, json_t *waiting)
     }
 }
 
+static json_t *
+outcomes_build(const struct step *step)
+{
+    const struct mu_simulation *simulation = step->simulation;
+    const struct mu_snapshot *previous = simulation->previous;
+    struct mu_arena *arena = &simulation->tool->arena;
+    const struct mu_plan *last = step->last;
+    const char *const *by_action = obstacles_find(step, last);
+    const char **by_instance = mu_arena_new(arena, const char *, (size_t)last->instances_count + 1);
+    /* The instances of different configurations cannot be matched. */
+    bool is_comparable = previous && previous->config == simulation->snapshot->config;
+
+    for (uint32_t i = 0; i < last->after_count; i++) {
+        by_instance[last->after[i].index] = start_obstacle(last, by_action, &last->after[i]);
+    }
+    return mu_simulate_outcomes_build(
+        arena, &(struct mu_simulate_course){
+                   .snapshot = simulation->snapshot,
+                   .before = is_comparable ? mu_annotate_plan(arena, previous, MU_SCHED_AHEAD)
+                                           : step->first,
+                   .first = step->first,
+                   .last = last,
+                   .obstacles = by_instance,
+                   .timeline = &step->timeline});
+}
+
+/* Takes the references to 'changes', 'waiting' and the arrays of 'step'. */
+static json_t *
+step_build(const struct step *step, const char *event, json_t *changes, json_t *waiting)
+{
+    const struct mu_simulation *simulation = step->simulation;
+    json_t *object = json_pack(
+        "{s:s?, s:o, s:o, s:o, s:o, s:b, s:s*, s:o, s:o, s:b}", "event", event, "actions",
+        step->actions, "changes", changes, "downtime", step->downtime, "not_running", waiting,
+        "quorate", simulation->snapshot->is_quorate, "resets", simulation->resets, "fencing",
+        step->fencing, "outcomes", outcomes_build(step), "unmonitored", simulation->is_unmonitored);
+
+    if (simulation->is_brief) {
+        (void)json_object_del(object, "actions");
+    }
+    return object;
+}
+
 void
 mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
                         unsigned number, json_t *steps)
 {
     struct step step = {.simulation = simulation, .event = simulation->snapshot};
-    json_t *changes = steps ? json_array() : NULL;
-    json_t *waiting = steps ? json_array() : NULL;
+    json_t *changes;
+    json_t *waiting;
     const struct mu_plan *plan;
     struct mu_text_buffer text;
 
-    step.actions = steps ? json_array() : NULL;
-    step.downtime = steps ? json_array() : NULL;
     plan = mu_annotate_plan(&simulation->tool->arena, simulation->snapshot, MU_SCHED_AHEAD);
     if (!event && is_quiet(plan)) {
-        json_decref(changes);
-        json_decref(waiting);
-        json_decref(step.actions);
-        json_decref(step.downtime);
         return; /* Nothing is to be done before something happens. */
     }
+    changes = steps ? json_array() : NULL;
+    waiting = steps ? json_array() : NULL;
+    step.actions = steps ? json_array() : NULL;
+    step.downtime = steps ? json_array() : NULL;
+    step.fencing = steps ? json_array() : NULL;
+    mu_simulate_timeline_init(&step.timeline, &simulation->tool->arena);
     if (!steps) {
         mu_output_format("%s%u. %s\n", simulation->has_told ? "\n" : "", number,
                          event ? event : "current state");
@@ -404,6 +463,10 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     }
     if (!steps && simulation->resets) {
         mu_output_format("  %s\n", simulation->resets);
+    }
+    if (!steps && simulation->is_unmonitored) {
+        mu_output_line("  the resource has no monitor operation, so the cluster would not detect "
+                       "this failure");
     }
     mu_text_buffer_init(&text, &simulation->tool->arena);
     mu_output_divert(&text);
@@ -431,12 +494,8 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     mu_output_divert(NULL);
     mu_line_fold_print(simulation->tool, simulation->snapshot->status, text.data);
     if (steps) {
-        (void)json_array_append_new(
-            steps,
-            json_pack("{s:s?, s:o, s:o, s:o, s:o, s:b, s:s*}", "event", event,
-                      "actions", step.actions, "changes", changes, "downtime",
-                      step.downtime, "not_running", waiting, "quorate",
-                      simulation->snapshot->is_quorate, "resets", simulation->resets));
+        (void)json_array_append_new(steps, step_build(&step, event, changes, waiting));
     }
     simulation->resets = NULL;
+    simulation->is_unmonitored = false;
 }
