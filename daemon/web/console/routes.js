@@ -10,6 +10,8 @@ export const SECTIONS = {
     {path: "", module: "overview/overview.js"},
   ],
   "Map": [
+    {path: "map", module: "map/map.js", tab: "Picture"},
+    {path: "constraints", module: "map/constraints.js", tab: "Constraints"},
   ],
   "Resources": [
     {path: "resources", module: "operations/resources.js"},
