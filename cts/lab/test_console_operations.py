@@ -62,6 +62,7 @@ class Operations(ConsoleTest):
         console.choose("Stop")
         console.apply("ping", reason=MARKUP)
         self.wait_overrides(("stopped", "pings", None))
+        console.wait_text("#overrides", "kept stopped")
         console.choose("Start")
         console.apply()
         self.wait_overrides()
@@ -84,6 +85,10 @@ class Operations(ConsoleTest):
         console.wait_text("#log", "site")
         self.check_page("overview")
         console.choose("Remove ban")
+        console.apply()
+        self.wait_overrides()
+        self.good("configure", "property", "stop-all-resources=true")
+        console.choose("Start all resources")
         console.apply()
         self.wait_overrides()
 

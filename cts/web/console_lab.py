@@ -87,9 +87,9 @@ class Console(Browser):
 
     def go(self, path: str) -> None:
         """Opens the view at "#/path" and waits until it replaces the current one."""
-        self.value(f"""if (location.hash !== {json.dumps("#/" + path)}) {{
-            document.querySelector("#page h1")?.remove(); location.hash = {json.dumps("#/" + path)}; }}""")
-        self.wait("document.activeElement.tagName == 'H1' || !!document.querySelector('#page h1')")
+        view, address = "document.querySelector('#page main > [data-key^=view]')", json.dumps(f"#/{path}")
+        self.value(f"window.formerView = location.hash !== {address} && {view}; location.hash = {address}")
+        self.wait(f"{view} !== window.formerView && !!document.querySelector('#page h1')")
 
     def focus(self, selector: str, text: str) -> None:
         self.wait(f"""(one => (one?.focus(), one && document.activeElement === one))

@@ -196,6 +196,14 @@ class Page(unittest.TestCase):
             for (const end = Date.now() + 3600; Date.now() < end;);
             setTimeout(() => done(false), 600); })"""))
 
+    def test_hidden_tab_polls(self):
+        browser, cluster = self.browser, self.cluster(example("healthy"))
+        self.enter(cluster)
+        browser.value("Object.defineProperty(document, 'hidden', {value: true});"
+                      "document.dispatchEvent(new Event('visibilitychange'))")
+        cluster.status = example("degraded")
+        browser.wait("document.title.includes('degraded')")
+
     def test_links_to_other_nodes(self):
         self.enter(self.cluster(example("healthy")))
         status = {"nodes": [{"name": "a"}, {"name": "b"}, {"name": "far", "kind": "remote"}],
