@@ -40,7 +40,7 @@ PAINTED = """window.painted = test => new Promise(done => new MutationObserver((
     observer.disconnect();
     requestAnimationFrame(() => scheduler.postTask(() => done(performance.now()), {priority: "user-blocking"}));
 }).observe(document, {subtree: true, childList: true, characterData: true}));
-window.firstView = painted(() => document.querySelector("#services li"));"""
+window.firstView = painted(() => document.querySelector("#services > *"));"""
 DOWNLOADS = """performance.getEntriesByType("resource")
     .filter(one => one.name.includes("/console/") && one.transferSize).length"""
 # A process that serves a request is short-lived, so look at all of them many times.

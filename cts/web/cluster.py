@@ -134,6 +134,9 @@ class Daemon:
         for one in self.followers:
             write_frame(one, EVENT, {"event": "status"})
 
+    def permissions(self, sees_all: bool) -> Any:
+        return {"result": {**dict.fromkeys(PERMISSIONS, self.may_change), "read_all": sees_all}}
+
     def answer(self, question: Any) -> Any:
         """The response to a request of muster-api(7)."""
         name = question["request"]
@@ -141,7 +144,7 @@ class Daemon:
         base = revision.rpartition(".")[0]
         if name == "permissions" and name not in self.answers:
             with self.hello_lock:
-                return {"result": {**dict.fromkeys(PERMISSIONS, self.may_change), "read_all": True}}
+                return self.permissions(True)
         result = {
             "hello": {"may_change": self.may_change},
             "status": self.status, "history": self.history, "events": {}, "version": {},
@@ -162,7 +165,7 @@ class Daemon:
     def play_daemon(self, connection: socket.socket) -> None:
         while (question := read_frame(connection)) is not None:
             with self.daemon_lock:
-                answer = ({"result": {"read_all": self.sees_all}} if question["request"] == "permissions"
+                answer = (self.permissions(self.sees_all) if question["request"] == "permissions"
                           else self.answer(question))
             try:
                 write_frame(connection, RESPONSE, answer)

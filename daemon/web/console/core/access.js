@@ -4,7 +4,12 @@
 import {ask} from "./api.js";
 import {query, state} from "./state.js";
 
-export const fetchPermissions = () => ask("permissions");
+/* A musterd of 0.2, which runs on until it is restarted, tells only what the groups permit. */
+export const fetchPermissions = () => ask("permissions").catch(async error => {
+  const hello = await ask("hello");
+  if (hello.requests?.some(one => one.name === "permissions")) throw error;
+  return {mayChange: hello.may_change};
+});
 
 /* Keeps state.permissions current; called for every redraw. Roles are part of the configuration. */
 export function refreshPermissions() {
@@ -16,6 +21,7 @@ export function refreshPermissions() {
  * False until the permissions are known. */
 export function may(what, name) {
   if (!state.permissions) return false;
+  if ("mayChange" in state.permissions) return what === "read-all" || state.permissions.mayChange;
   const granted = state.permissions[what.replaceAll("-", "_")];
   if (granted === undefined) throw new Error(`unknown permission "${what}"`);
   if (!Array.isArray(granted)) return granted;
