@@ -44,7 +44,7 @@ window.firstView = painted(() => document.querySelector("#services > *"));"""
 DOWNLOADS = """performance.getEntriesByType("resource")
     .filter(one => one.name.includes("/console/") && one.transferSize).length"""
 # A process that serves a request is short-lived, so look at all of them many times.
-LOGIN_MEMORY = "for i in $(seq 100); do grep -h VmHWM $(pgrep muster-web-logi | sed 's,.*,/proc/&/status,'); done; :"
+LOGIN_MEMORY = "for i in $(seq 100); do cat $(pgrep muster-web-logi | sed 's,.*,/proc/&/status,'); done; :"
 
 
 def tell(what: str, times_ms: list[float], budget_ms: int | None = None) -> None:
@@ -131,14 +131,17 @@ def measure_changes(browser: Browser, daemon: Daemon) -> None:
 
 
 def measure_memory(browser: Browser, lab: Any) -> None:
-    def sizes_mib(script: str) -> list[float]:
-        return [int(size) / 1024 for size in re.findall(r"VmHWM:\s+(\d+)", lab.shell("node1", script))]
+    def sizes_mib(field: str, text: str) -> list[float]:
+        return [int(size) / 1024 for size in re.findall(rf"{field}:\s+(\d+)", text)]
 
     browser.value("""setInterval(() => fetch("/api/status", {headers: {"X-Muster-Token": localStorage.token}})
         .then(response => response.text()), 20)""")
-    logins = sizes_mib(LOGIN_MEMORY)
-    print(f"muster-web: {sizes_mib('cat /proc/$(cat /run/muster-web.pid)/status')[0]:.1f} MiB (at most 24)")
-    print(f"login service: {logins[0]:.1f} MiB per session; its largest process has {max(logins):.1f} MiB")
+    logins = lab.shell("node1", LOGIN_MEMORY)
+    server = lab.shell("node1", "cat /proc/$(cat /run/muster-web.pid)/status")
+    print(f"muster-web: a peak of {sizes_mib('VmHWM', server)[0]:.1f} MiB (at most 24)")
+    print(f"login service: {sizes_mib('VmRSS', logins)[0]:.1f} MiB per session, up to"
+          f" {max(sizes_mib('VmRSS', logins)):.1f} MiB in one process while it serves requests, and a peak of"
+          f" {max(sizes_mib('VmHWM', logins)):.1f} MiB with the password check")
 
 
 def trust(lab: Any) -> str:
