@@ -86,6 +86,7 @@ CHANGING = {
     "cluster destroy": [],
     "cluster backup": [],
     "cluster restore": [],
+    "cluster web": [],  # test_package.py
     "cluster start": [[]],
     "cluster stop": [[]],
     "cluster restart": [[]],

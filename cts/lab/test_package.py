@@ -6,6 +6,7 @@ services run, and go without a trace.
 They are built first, unless MUSTER_PACKAGES names the folder where they are."""
 
 import glob
+import json
 import os
 import re
 import shutil
@@ -21,6 +22,7 @@ from lab import run_tests  # noqa: E402
 from test_systemd import Machine  # noqa: E402
 
 INSTALL = "DEBIAN_FRONTEND=noninteractive dpkg --force-confold -i /muster.deb"
+WEB_PEM = "/etc/muster/web-self-signed.pem"
 
 # The files of Debian's dlm-controld that have a name of Pacemaker's. The real package
 # would load kernel modules.
@@ -89,6 +91,73 @@ class Package(unittest.TestCase):
         self.assertIn("./usr/sbin/muster-remoted", files("muster-remote"))
         self.assertEqual(files("muster-remote") - files("muster"), set())
 
+    def check_web_setup(self, machine):
+        """One command sets up TLS and the unit; it can be repeated and undone."""
+        run = machine.run
+
+        def web(words):
+            return json.loads(run(f"muster --format json cluster web {words}"))
+
+        default = '# kept\nOPTIONS="--page 127.0.0.1:7630 \\\n --metrics=127.0.0.1:9664"\nLANG=C'
+        machine.write("etc/default/muster-web", default)
+        run("systemctl disable muster-web muster-web-login.socket && useradd -G muster anna")
+        run("muster cluster web status; test $? = 4")
+        self.assertEqual(len(web("enable --dry-run")["steps"]), 4)
+        self.assertEqual(run("cat /etc/default/muster-web; ls /etc/muster | grep web || true"), default)
+
+        first = web("enable")
+        self.assertEqual((first["responds"], first["enabled"]), (True, True))
+        self.assertIn("anna", first["operators"])
+        self.assertEqual(run("stat -c '%U %a' /etc/muster/web-self-signed.key"), "muster-web 400")
+        self.assertIn(first["fingerprint"], run(f"openssl x509 -noout -fingerprint -sha256 -in {WEB_PEM}"))
+        for name in ("dagre.min.js", "chart.min.js", "codemirror.js"):
+            run(f"curl -fsS --noproxy '*' --cacert {WEB_PEM} -o /dev/null https://localhost:7630/library/{name}")
+        run("test -s /usr/share/muster/web/dagre.min.js")
+        self.assertEqual(web("enable"), {**first, "steps": []})
+        self.assertIn(first["fingerprint"], run("muster cluster web status"))
+
+        self.assertFalse(web("disable")["responds"])
+        self.assertEqual(run("cat /etc/default/muster-web"), '# kept\nOPTIONS="--metrics 127.0.0.1:9664"\nLANG=C')
+        run("curl -fsS --noproxy '*' -o /dev/null http://127.0.0.1:9664/metrics")
+        machine.write("etc/default/muster-web", "")
+        self.assertEqual(web("enable")["fingerprint"], first["fingerprint"])
+        last = web("disable")
+        self.assertEqual((last["active"], last["enabled"], run("cat /etc/default/muster-web")), (False, False, ""))
+
+    def check_web_failures(self, machine):
+        """Neither the command nor the unit reports success if the console cannot serve."""
+        run = machine.run
+
+        def refused(words, cause):
+            before = run("cat /etc/default/muster-web")
+            self.assertIn(cause, run(f"! muster cluster web enable {words} 2>&1"))
+            self.assertEqual(run("cat /etc/default/muster-web"), before)
+            run("muster cluster web status")
+
+        def unit_fails(options, cause):
+            machine.write("etc/default/muster-web", f'OPTIONS="{options}"\n')
+            run("systemctl reset-failed muster-web; ! systemctl restart muster-web")
+            machine.wait(f"journalctl -u muster-web | grep -q '{cause}'", cause)
+            self.assertEqual(run("systemctl show -p SubState --value muster-web"), "failed")
+
+        own = "--certificate /etc/own.pem --key /etc/own.key"
+        run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=own"
+            " -keyout /etc/own.key -out /etc/own.pem && chmod 644 /etc/own.pem && chmod 600 /etc/own.key"
+            " && openssl x509 -in /etc/own.pem -signkey /etc/own.key -days -1 -out /etc/old.pem")
+        unit_fails(f"--page 0.0.0.0:7630 {own}", 'cannot read "/etc/own.key"')
+        run("muster cluster web enable --self-signed")
+        refused(own, "cannot read")
+        run("chown muster-web /etc/own.key /etc/old.pem")
+        refused("--certificate /etc/old.pem --key /etc/own.key", "has expired")
+        refused(f"--certificate {WEB_PEM} --key /etc/own.key", "does not match")
+        run("systemd-run --unit taken --socket-property ListenStream=127.0.0.1:7631 true")
+        refused("--page 127.0.0.1:7631", "Address already in use")
+        self.assertIn("/etc/own.pem", run(f"muster cluster web enable {own}"))
+        unit_fails(f"--page 0.0.0.0:7630 --certificate {WEB_PEM} --key /etc/own.key", "key matches")
+        run("systemctl mask --now muster-web-login.socket")
+        unit_fails("--page 127.0.0.1:7630", "cannot connect to the login socket")
+        run("systemctl unmask muster-web-login.socket && muster cluster web enable")
+
     def test_install_upgrade_and_purge(self):
         machine = Machine()
         self.addCleanup(machine.end)
@@ -126,8 +195,11 @@ class Package(unittest.TestCase):
              "the new daemon has taken over")
         self.assertEqual(run("pgrep -fx '/bin/sleep 54322'"), before)
 
-        run("systemctl start muster-web")
-        run("dpkg --purge muster-web muster", timeout=300)
+        self.check_web_setup(machine)
+        self.check_web_failures(machine)
+        run("dpkg --purge muster-web", timeout=300)
+        self.assertIn("install the package muster-web", run("! muster cluster web enable 2>&1"))
+        run("dpkg --purge muster", timeout=300)
         self.assertNotIn("active", run(f"systemctl is-active {units}", check=False).split())
         self.assertEqual(run("pgrep -fx '/bin/sleep 54322'", check=False), "",
                          "the cluster stops its services before its manager goes")

@@ -43,6 +43,7 @@ WITHOUT = {"top": "it is a full screen",
            "fence witness-key": "a secret, in doc/self-fencing.md",
            "cluster destroy": "no cluster", "cluster backup": "root's keys",
            "cluster restore": "a new machine",
+           "cluster web": "systemd, in cts/lab/test_package.py",
            "cluster adopt": "a Pacemaker cluster, in cts/lab/test_adopt.py"}
 SKIPPED = 77
 TIMEOUT_S = 60

@@ -10,7 +10,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
+#include "base/text.h"
+#include "daemon/guard/systemd.h"
 #include "daemon/web/open.h"
 #include "daemon/web/server.h"
 #include "daemon/web/session.h"
@@ -132,6 +137,33 @@ options_judge(const struct options *options)
     return NULL;
 }
 
+/* Nobody could log in without the socket. Only the unit fails for that: a server that is started
+ * by hand can get its socket later. */
+static int
+login_check(const struct options *options, struct mu_errbuf *err)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int error = 0;
+    int fd;
+
+    if (!options->page || !getenv("NOTIFY_SOCKET")) {
+        return 0;
+    }
+    mu_text_format(address.sun_path, sizeof(address.sun_path), "%s", options->login);
+    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
+        error = -errno;
+        mu_errbuf_set(err,
+                      "cannot connect to the login socket \"%s\": %s; check \"systemctl status "
+                      "muster-web-login.socket\"",
+                      options->login, strerror(-error));
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return error;
+}
+
 static int
 serve(const struct options *options, struct mu_errbuf *err)
 {
@@ -203,10 +235,12 @@ main(int argc, char **argv)
     (void)sigaddset(&ends, SIGTERM);
     (void)sigaddset(&ends, SIGINT);
     (void)sigprocmask(SIG_BLOCK, &ends, NULL);
-    if (serve(&options, &err) < 0) {
+    if (login_check(&options, &err) < 0 || serve(&options, &err) < 0) {
         (void)fprintf(stderr, "muster-web: %s\n", err.text);
         return 1;
     }
+    (void)mu_guardd_systemd_init();
+    mu_guardd_systemd_ready();
     (void)sigwait(&ends, &number);
     /* The sessions' processes end with their sockets. */
     return 0;

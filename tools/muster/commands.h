@@ -86,9 +86,6 @@ MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
     "this command acts on the live cluster; omit --file and --shadow, " \
     "and unset CIB_file and CIB_shadow"
 
-/* Runs muster-setup with the command in 'tool->datum'. */
-mu_tool_function mu_muster_setup_program;
-
 /* Runs a command that acts on this machine and only prints messages, and
  * implements --format json and --message for it. Returns its exit code. */
 int mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,

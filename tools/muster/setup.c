@@ -41,7 +41,7 @@ program_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *program = program_find(tool);
     char **words =
-        mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 11);
+        mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 12);
     int count = 0;
     int status;
 
@@ -68,6 +68,9 @@ program_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (tool->is_quiet) {
         words[count++] = mu_arena_strdup(&tool->arena, "--quiet");
+    }
+    if (tool->is_json) {
+        words[count++] = mu_arena_strdup(&tool->arena, "--format=json");
     }
     if (tool->is_waiting) {
         words[count++] = mu_arena_strdup(&tool->arena, "--wait");

@@ -44,6 +44,7 @@ static const struct command {
     {"cluster restore", mu_setup_restore_run, true, PLACE_PACKAGE},
     {"cluster start", mu_setup_all_start, true, PLACE_MEMBER},
     {"cluster stop", mu_setup_all_stop, false, PLACE_MEMBER},
+    {"cluster web", mu_setup_web_run, false, PLACE_MEMBER},
 };
 
 static int

@@ -22,6 +22,7 @@ mu_tool_function mu_setup_backup_run;
 mu_tool_function mu_setup_restore_run;
 mu_tool_function mu_setup_all_start;
 mu_tool_function mu_setup_all_stop;
+mu_tool_function mu_setup_web_run;
 
 /* Asks 'question' unless --yes is given. Returns an exit code. */
 MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool,
