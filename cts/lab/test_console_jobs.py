@@ -123,7 +123,7 @@ class Jobs(ConsoleTest):
         number = self.wait_job("single", state="running")["id"]
         theirs = self.jobs("theirs")[0]["id"]
         console.go("jobs")
-        console.wait_text("#jobs", "Nothing is not active")
+        console.wait_text("#jobs", "nothing is not active")
         self.check_page("jobs")
         self.assertFalse(console.has(f"Cancel job {theirs}"))
         console.fill("Filter", "single")
@@ -134,6 +134,7 @@ class Jobs(ConsoleTest):
 
     def test_schedule(self):
         console = self.console
+        self.good("configure", "primitive", "power", "stonith:fence_lab")
         command = "echo \"<b>$HOME</b>\" 'it'"
         console.go("schedules")
         console.choose("New schedule")
@@ -149,9 +150,9 @@ class Jobs(ConsoleTest):
         self.check_page("new-schedule")
         console.choose("Preview")
         console.apply("report")
+        self.good("configure", "location", "account", "report", "inf:", "node2")
         self.settle()
-        number = self.lab.muster("node2", "schedule", "run", "--wait", "--force", "--node", "node2",
-                                 "report").stdout.strip()
+        number = self.lab.muster("node2", "schedule", "run", "--wait", "report").stdout.strip()
         self.assertEqual(self.good("job", "output", number), "<b>/home/anna</b> it\n")
         console.wait_text("#schedules", "Succeeded")
         self.check_page("schedules")
@@ -172,6 +173,21 @@ class Jobs(ConsoleTest):
             console.apply("report")
             self.lab.wait(lambda state=state: [one["state"] for one in self.answer("schedule", "list")["schedules"]] ==
                           [state] * bool(state), f"the schedule is {state}")
+
+    def test_user_with_a_role(self):
+        """The effect cannot be previewed, but the user can still submit a job."""
+        self.good("configure", "load", "update", "-", text="""role look read xpath:/cib
+role jobs write xpath:/cib/configuration/constraints
+acl_target muster-web look
+acl_target anna look jobs
+property enable-acl=true
+""")
+        self.addCleanup(self.good, "configure", "property", "enable-acl=false")
+        self.fill_job("echo allowed", "restricted")
+        self.console.choose("Preview")
+        self.console.apply("the syntax was checked")
+        self.console.wait_text("#output", "allowed")
+        self.wait_job("restricted", outcome="ok", user="anna")
 
 
 if __name__ == "__main__":

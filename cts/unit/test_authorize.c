@@ -431,7 +431,7 @@ END_TEST
 #define EVERYTHING                                                                        \
     "read_all fence_check jobs configuration rollback new_resource constraints options "  \
     "maintenance resource start move cleanup resource_maintenance node standby "          \
-    "node_maintenance fence "
+    "node_maintenance fence job_preview "
 
 static const struct {
     const struct mu_api_credentials *who;

@@ -21,6 +21,7 @@ static const struct {
     {"cleanup", "cleanup"},         {"resource_maintenance", "config"},
     {"node", "config"},             {"standby", "config"},
     {"node_maintenance", "config"}, {"fence", "fence"},
+    {"job_preview", "state"},
 };
 
 /* An element that a change would write. */

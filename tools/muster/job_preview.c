@@ -146,8 +146,40 @@ news_list(const json_t *before, const json_t *after, const uint64_t *asked,
     return news;
 }
 
-int
-mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
+/* Whether an ACL role lets the user change jobs, but withholds the state that a preview needs. */
+static bool
+is_state_withheld(void)
+{
+    json_t *granted = mu_client_try("permissions");
+    bool is_withheld = mu_field_is_true(granted, "jobs") &&
+                       json_is_false(json_object_get(granted, "job_preview"));
+
+    json_decref(granted);
+    return is_withheld;
+}
+
+/* Checks what can be checked without the state. Returns an exit code. */
+static int
+requests_validate(struct mu_tool *tool, const json_t *requests)
+{
+    const struct mu_api_credentials own = own_credentials();
+
+    for (size_t i = 0; i < json_array_size(requests); i++) {
+        struct mu_errbuf err = {.text = ""};
+        struct mu_job_entry entry;
+
+        if (mu_job_request_read(json_array_get(requests, i), &own, &tool->arena, &entry, &err) < 0) {
+            return mu_tool_fail(tool, "%s", err.text);
+        }
+    }
+    mu_tool_warn(tool, "only the syntax was checked; a preview of the effect on jobs requires "
+                       "access to the whole cluster, which your ACL roles do not grant");
+    (void)mu_tool_answer(tool, json_pack("{s:[]}", "jobs"));
+    return MU_TOOL_OK;
+}
+
+static int
+effect_show(struct mu_tool *tool, const json_t *requests)
 {
     uint64_t *asked =
         mu_arena_new(&tool->arena, uint64_t, json_array_size(requests) + 1);
@@ -184,4 +216,10 @@ mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
     json_decref(after);
     json_decref(news);
     return worst;
+}
+
+int
+mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
+{
+    return is_state_withheld() ? requests_validate(tool, requests) : effect_show(tool, requests);
 }

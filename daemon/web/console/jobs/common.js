@@ -4,7 +4,7 @@
 import {may} from "../core/access.js";
 import {propose} from "../core/change.js";
 import {el} from "../core/dom.js";
-import {briefly, count, sentence} from "../core/format.js";
+import {briefly, count} from "../core/format.js";
 import {invalidate, query, state} from "../core/state.js";
 import {button, link, stateMark, table} from "../core/widgets.js";
 
@@ -53,17 +53,17 @@ export function resultOf({how, code, text}) {
   return text ? `${result}: ${text}` : result;
 }
 
-/* Where a job runs, why it is pending, or why it has failed. */
+/* Where a job runs, why it is pending, or why it has failed. It can start with a name. */
 export function remarkOf(job) {
   const nodes = [...new Set(job.runs.map(run => run.node))];
   const {failure} = job;
-  return sentence([
+  return [
     nodes.length > 0 && `on ${briefly(nodes)}`,
     job.held && !isFinished(job) ? "held until its owner releases it" : job.reason,
     isFinished(job) && failure && `${resultOf(failure)}${failure.node ? ` on ${failure.node}` : ""}`,
     job.unmet && `the dependency on job ${job.unmet} was not met`,
     job.expired && "not started by its deadline",
-  ].filter(Boolean).join("; "));
+  ].filter(Boolean).join("; ");
 }
 
 export const countsText = counts =>
@@ -76,7 +76,7 @@ export const bar = (counts, total) => el("div", {class: "job-bar", "aria-hidden"
 
 /* Draws the answer to a dry run: the jobs whose state would change. */
 export const drawJobsPreview = ({jobs}) => [
-  table("Jobs after the change", ["Job", "New state", "Node or reason"], jobs.slice(0, PREVIEW_ROWS).map(job => ({
+  jobs.length > 0 && table("Jobs after the change", ["Job", "New state", "Node or reason"], jobs.slice(0, PREVIEW_ROWS).map(job => ({
     key: job.id,
     cells: [`${job.name} (${job.user})`, jobMark(job),
             [remarkOf(job), job.parts.all > 1 && el("p", {class: "dim"}, countsText(job.parts))]],

@@ -6,7 +6,7 @@ import {read} from "../core/api.js";
 import {propose} from "../core/change.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
-import {clock, sentence} from "../core/format.js";
+import {clock} from "../core/format.js";
 import {state} from "../core/state.js";
 import {button, heading, linkButton, loaded, pager, pathTo, resourceLink, stateMark, table} from "../core/widgets.js";
 import {MARKS, jobLink, poll} from "./common.js";
@@ -41,7 +41,7 @@ const drawSchedules = schedules => table("Schedules", ["Schedule", "When", "Stat
       el("p", {class: "dim"}, [one.user && `as ${one.user}`, one.node && `on ${one.node}`].filter(Boolean).join(" "))),
     [el("code", null, one.when), one.timezone && el("p", {class: "dim"}, one.timezone)],
     [stateMark(STATES[one.state] ?? ["warn", "?", "Unknown"]), one.job && el("p", null, jobLink(one.job)),
-     one.reason && el("p", {class: "dim job-remark"}, sentence(one.reason))],
+     one.reason && el("p", {class: "dim job-remark"}, one.reason)],
     [el("span", {class: "job-narrow dim"}, "Next run: "), one.next ? clock(one.next) : el("span", {class: "dim"}, "None")],
     [el("span", {class: "job-narrow dim"}, "Last result: "), drawLast(one)],
     el("div", {class: "job-actions"},
