@@ -79,7 +79,8 @@ class Console(Browser):
 
     def enter(self, user: str) -> None:
         if self.value("!!document.querySelector('#leave')"):
-            self.value("document.querySelector('#leave').click()")
+            self.value("window.isLeft = true; document.querySelector('#leave').click()")
+            self.wait("!window.isLeft")  # Logging out reloads the page.
         else:
             self.open(self.address)
         self.log_in(user, PASSWORD)
