@@ -19,7 +19,8 @@ from on_file import DUMMY, OnFile, run_tests  # noqa: E402
 
 TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 HEADER = struct.Struct("<4sII")
-READ = r'(?:mu_arguments_(?:has|text|number|next)|take\w*)\([\w>.-]+, "(-[a-z-]+)"'
+READ = (r"(?:mu_arguments_(?:has|text|number|next)|mu_timespec_before|take\w*)"
+        r'\([\w>.-]+, "(-[a-z-]+)"')
 
 # Valid arguments, where a command needs some.
 ARGUMENTS = {
@@ -136,14 +137,14 @@ class Options(OnFile):
                          {option["name"] for _, option in self.own} - {"--format"})
 
     def outcome(self, command: str, words: list[str], recorder: Recorder) -> list[Any]:
-        """What a call does to a fresh file or, for jobs, asks of the daemon."""
+        """What a call does to a fresh file or, for jobs and events, asks of the daemon."""
         before = self.content()
         arguments = ARGUMENTS.get(command, "").split()
         if command in ("node standby", "node online") and "--all" not in words:
             arguments = ["alpha"]
         recorder.requests.clear()
         done = self.run_tool(*command.split(), *words, *arguments,
-                             CIB_file=None if command.startswith("job") else self.path)
+                             CIB_file=None if command.startswith(("job", "events")) else self.path)
         self.assertNotIn("--help", done.stderr, "a usage error proves nothing")
         after = re.sub(r'cib-last-written="[^"]*"', "", self.content())
         self.write("cib.xml", before)

@@ -229,7 +229,7 @@ time_filter(int64_t wall_ms, bool is_given)
 
 /* Returns the values of a repeatable option, separated by commas; or null. */
 static const char *
-list_filter(struct mu_tool *tool, const char *name)
+take_list(struct mu_tool *tool, const char *name)
 {
     const char *list = NULL;
     size_t cursor = 0;
@@ -254,9 +254,9 @@ mu_muster_events_run(struct mu_tool *tool, int argc, char **argv)
     }
     /* Absent filters are left out, because an older daemon refuses their fields. */
     request = json_pack("{s:s*, s:s*, s:s*, s:s*, s:o*, s:o*}", "text",
-                        mu_arguments_text(tool, "--text"), "kinds", list_filter(tool, "--kind"),
-                        "node", list_filter(tool, "--node"), "resource",
-                        list_filter(tool, "--resource"), "since",
+                        mu_arguments_text(tool, "--text"), "kinds", take_list(tool, "--kind"),
+                        "node", take_list(tool, "--node"), "resource",
+                        take_list(tool, "--resource"), "since",
                         time_filter(since_ms, mu_arguments_has(tool, "--since")), "until",
                         time_filter(until_ms, mu_arguments_has(tool, "--until")));
     if (!request) {
