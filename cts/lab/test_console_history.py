@@ -89,7 +89,6 @@ class History(ConsoleTest):
         console.wait_text("#summary", "succeeded")
         console.wait_text("#unrecovered", "pinned")
         self.assertEqual(self.status()["down"], ["pinned"])
-        self.check_page("failover")
         console.choose("All failovers")
         console.wait_text("#failovers", "node3 was lost")
         self.check_page("failovers")
@@ -111,6 +110,19 @@ class History(ConsoleTest):
         console.choose("Hide node1")
         console.wait(f"{CHARTS}[0].datasets.some(one => one.label == 'Maximum')")
 
+    def fail_start(self):
+        console = self.console
+        self.good("configure", "primitive", "broken", DUMMY, "params", "state=/missing/state")
+        self.settle()
+        console.enter("bert")
+        console.go("events?text=broken+failed")
+        self.wait_rows(text="broken failed", routine=False)
+        console.choose("Failover")
+        console.wait_text("#summary", "Recovery of broken failed")
+        console.wait_text("#unrecovered", "Did not recover")
+        console.wait_text("#timeline", "(failed)")
+        self.check_page("failover-failed")
+
     def restrict(self):
         self.good("configure", "load", "update", "-", text="""\
 role part read xpath:/cib deny ref:slow deny xpath:"//*[@uname='node1']"
@@ -126,9 +138,6 @@ property enable-acl=true
         load = self.ask("load-history", "carl", node="node1")
         self.assertEqual(sorted(one["node"] for one in load["nodes"]), ["node2", "node3"])
         self.assertEqual(load["series"], [])
-        self.console.enter("bert")
-        self.console.go("events?text=fencing")
-        self.wait_rows(text="fencing", routine=False)
 
     def test_history(self):
         self.lab.install_agent("Gate", GATE_AGENT)
@@ -147,6 +156,7 @@ clone pool members
         self.search()
         self.fail_over()
         self.draw_graphs()
+        self.fail_start()
         self.restrict()
 
 

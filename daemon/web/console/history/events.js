@@ -7,6 +7,7 @@ import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {clock, dateTime} from "../core/format.js";
 import {query, redraw, state} from "../core/state.js";
+import {localNodeOf} from "../core/status.js";
 import {button, heading, loaded, nodeLink, resourceLink, table} from "../core/widgets.js";
 import {KINDS, eventText, kindName} from "./event.js";
 import {failoverPath, isOver} from "./failover.js";
@@ -43,7 +44,7 @@ function drawFilters(form, onChange) {
   const {nodes, resources} = state.status;
   const field = (name, label, options) => form.field(name, label, {...options, onChange});
   return el("form", {class: "card history-filters", role: "search", onsubmit: event => event.preventDefault()},
-    field("text", "Search", {type: "search", placeholder: "text of the event"}),
+    field("text", "Search", {type: "search"}),
     field("kinds", "Kind", {choices: [["", "All kinds"], ...Object.entries(KINDS)]}),
     field("node", "Node", {suggestions: suggest(nodes.map(one => one.name), form.values.node)}),
     field("resource", "Resource", {suggestions: suggest(resources.map(one => one.id), form.values.resource)}),
@@ -96,14 +97,12 @@ function emptyText({routine, ...filters}) {
 }
 
 const drawReach = ({oldest, capacity}) => oldest && el("p", {class: "dim help", id: "reach"},
-  `The log of ${state.status.cluster.local ?? "this node"} reaches back to ${dateTime(oldest)}. `,
+  `The log of ${localNodeOf(state.status)} reaches back to ${dateTime(oldest)}. `,
   `A search covers the last ${capacity} events; for older log messages, run "journalctl -u musterd". `,
   "Times are in your browser's time zone. Routine events are plans, initiated operations and successful monitors.");
 
 /* 'cursors' has one entry for each page between the newest and the current one. */
 const drawPaging = (cursors, next) => el("div", {class: "row"},
-  el("span", {class: "dim", id: "position"},
-    `Page ${cursors.length + 1}`, cursors.length === 0 && !state.trouble && ", live"),
   button("Newest", () => cursors.splice(0), {"aria-disabled": String(cursors.length === 0)}),
   button("Newer", () => cursors.pop(), {"aria-disabled": String(cursors.length === 0)}),
   button("Older", () => next && cursors.push(next), {"aria-disabled": String(!next)}));
@@ -145,7 +144,9 @@ export default parameters => {
       heading("Events", button("Clear filters", clear, {"aria-disabled": String(!Object.keys(filters).length)})),
       drawFilters(form, applySoon),
       el("section", {id: "events", class: "card stack history-log", "aria-busy": String(!value && !error)},
-        el("div", {class: "row apart"}, el("h2", null, "Newest first"), drawPaging(cursors, value?.next)),
+        el("div", {class: "row apart"},
+          el("h2", null, cursors.length ? `Page ${cursors.length + 1}` : `Newest events${state.trouble ? "" : " (live)"}`),
+          drawPaging(cursors, value?.next)),
         loaded({value: shown, error}, page => [
           page.notes.length === 0 ? el("p", {role: "status"}, emptyText(filters))
             : table("Events", ["Time", "Kind", "Event", "Related"],

@@ -9,7 +9,7 @@ import {now, query, state} from "../core/state.js";
 import {failure, pathTo} from "../core/widgets.js";
 
 /* The end of a failover is no event, so views poll until then. */
-export const POLL_MS = 1000;
+const POLL_MS = 1000;
 const OVERVIEW_BARS_MAX = 8;
 const SHORT_MS = 10 * 60 * 1000;
 
@@ -36,6 +36,16 @@ export function failoversQuery() {
   const result = query("failovers", () => ask("history", {limit: 1}).then(history => history.failovers),
                        {refresh: isAnyOpen ? POLL_MS : "change"});
   isAnyOpen = Boolean(result.value) && !result.value.every(isOver);
+  return result;
+}
+
+let endedKey = null;
+
+/* Returns the query for the steps of a failover; 'lost' is optional. */
+export function timelineQuery({id, lost}) {
+  const key = `timeline ${id} ${lost}`;
+  const result = query(key, () => ask("timeline", {id, lost}), {refresh: key === endedKey ? "never" : POLL_MS});
+  if (result.value && isOver(result.value)) endedKey = key;
   return result;
 }
 
@@ -127,8 +137,7 @@ export function outcomeOf(timeline) {
 
 /* 'one' is an entry of the field "failovers" of the history. */
 export function drawFailover(one) {
-  const {value: timeline, error} = query(`timeline ${one.id} ${one.lost} ${isOver(one)}`,
-    () => ask("timeline", {id: one.id, lost: one.lost}), {refresh: isOver(one) ? "never" : "change"});
+  const {value: timeline, error} = timelineQuery(one);
   return el("div", {key: `${one.id} ${one.lost}`},
     el("p", null, el("a", {class: "history-title", href: failoverPath(one)}, titleOf(one)), ` at ${clock(one.lost)}. `,
       outcomeOf(timeline ?? one)),

@@ -6,6 +6,7 @@ import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {clock, dateTime} from "../core/format.js";
 import {query, state} from "../core/state.js";
+import {localNodeOf} from "../core/status.js";
 import {button, card, heading, loaded, nodeLink, pager, table} from "../core/widgets.js";
 import {chart} from "./chart.js";
 import {duration, failoversQuery, isOver, titleOf} from "./failover.js";
@@ -89,7 +90,7 @@ const drawLoad = (load, view) => load.nodes.length === 0
   : [
     el("div", {class: "history-pair"}, Object.keys(METRICS).map(metric => drawMetric(load, metric))),
     el("p", {class: "dim help"}, `The graphs begin at ${timesOf(load)[0]}. `,
-      `The record starts when musterd starts on ${state.status.cluster.local ?? "this node"}, and has one sample per `,
+      `The record starts when musterd starts on ${localNodeOf(state.status)}, and has one sample per `,
       "minute for 24 hours. A gap means that a node did not report."),
     drawNodes(load, view), drawSamples(load, view.samplesPage),
   ];

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Timeline: the page of one failover, while it is in progress and afterwards. */
 
-import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {briefly, dateTime, sentence} from "../core/format.js";
-import {query, state} from "../core/state.js";
+import {state} from "../core/state.js";
 import {card, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, table} from "../core/widgets.js";
+import {facts} from "../operations/filter.js";
 import {eventText, kindName} from "./event.js";
-import {POLL_MS, actionText, drawBars, duration, isOver, outcomeOf, planDuring, titleOf, unrecoveredOf} from "./failover.js";
+import {
+  actionText, drawBars, duration, isOver, outcomeOf, planDuring, timelineQuery, titleOf, unrecoveredOf,
+} from "./failover.js";
 
 const BARS_MAX = 40;
 const ITEMS_MAX = 10;
@@ -15,8 +17,6 @@ const ITEMS_MAX = 10;
 const list = (items, draw = item => item) => el("ul", {class: "list"},
   items.slice(0, ITEMS_MAX).map(item => el("li", null, draw(item))),
   items.length > ITEMS_MAX && el("li", {class: "dim"}, `and ${items.length - ITEMS_MAX} more`));
-
-const fact = (name, ...value) => [el("dt", {class: "dim"}, name), el("dd", null, value)];
 
 function causeOf(timeline) {
   const first = timeline.steps.find(step => step.id === timeline.id);
@@ -28,16 +28,17 @@ function causeOf(timeline) {
 function drawSummary(timeline) {
   const fencing = timeline.steps.findLast(step => step.kind === "fencing" && step.node === timeline.node);
   const fencedMs = timeline.fence_done_after_ms;
-  return el("section", {id: "summary", class: "card", "aria-label": "Summary"}, el("dl", {class: "history-facts"},
-    fact("Detected", dateTime(timeline.lost)),
-    fact("Cause", causeOf(timeline)),
-    timeline.fence_cause && fact("Reason for fencing", sentence(timeline.fence_cause)),
-    fact("Fencing", fencing ? sentence(fencing.text)
+  return el("section", {id: "summary", class: "card", "aria-label": "Summary"}, facts([
+    ["Detected", dateTime(timeline.lost)],
+    ["Cause", causeOf(timeline)],
+    ["Reason for fencing", timeline.fence_cause && sentence(timeline.fence_cause)],
+    ["Fencing", fencing ? sentence(fencing.text)
       : Number.isInteger(fencedMs) ? `The node was confirmed to be off after ${duration(fencedMs)}.`
-      : timeline.truncated ? "Unknown." : isOver(timeline) ? "None." : "None so far."),
-    fact("Result", outcomeOf(timeline)),
-    timeline.split_brain && fact("Split brain", el("span", {class: "bad"},
-      "The node was assumed to be off, but kept running. See SPLIT BRAIN in muster-recovery(7)."))));
+      : timeline.truncated ? "Unknown." : isOver(timeline) ? "None." : "None so far."],
+    ["Result", outcomeOf(timeline)],
+    ["Split brain", timeline.split_brain && el("span", {class: "bad"},
+      "The node was assumed to be off, but kept running. See SPLIT BRAIN in muster-recovery(7).")],
+  ]));
 }
 
 const fencingWait = ({target, device, attempt, state: progress, reason, waiting_for}) => [
@@ -76,13 +77,10 @@ function drawUnrecovered(timeline) {
 const stepsTable = steps => table("Steps", ["After", "Kind", "Event"], steps.map(step =>
   ({cells: [duration(step.after_ms), kindName(step), eventText(step)]})));
 
-export default ({id, lost}) => {
+export default parameters => {
   const page = pager(50);
-  let isFinal = false;
   return () => {
-    const result = query(`failover ${id} ${lost}`, () => ask("timeline", {id, lost}),
-                         {refresh: isFinal ? "never" : POLL_MS});
-    isFinal = Boolean(result.value) && isOver(result.value);
+    const result = timelineQuery(parameters);
     return [
       heading(result.value ? `Failover: ${titleOf(result.value)}` : "Failover", linkButton("All failovers", "failovers")),
       loaded(result, timeline => [
