@@ -45,6 +45,7 @@ static void
 setup(void)
 {
     static const char cib[] = "<cib/>";
+    const struct mu_span xml = {.data = (const unsigned char *)cib, .size = sizeof(cib) - 1};
     static struct mu_state_node nodes[] = {{.id = 1, .name = "n0"}, {.id = 2, .name = "n1"}};
     static const struct mu_state state = {.nodes = nodes, .nodes_count = 2};
 
@@ -56,7 +57,8 @@ setup(void)
         "  'text':'configuration 0.2 by alice: private'},"
         " {'number':3,'at':'2026-01-01T00:00:03.000Z','kind':'plan','chain':'b','text':'plan'},"
         " {'number':4,'at':'2026-01-01T00:00:04.000Z','kind':'result','chain':'b','node':'n0',"
-        "  'resource':'web:1','text':'Monitor of web: ok','operation':{'task':'monitor','ok':true}},"
+        "  'resource':'web:1','text':'Monitor of web: ok',"
+        "  'operation':{'task':'monitor','ok':true}},"
         " {'number':5,'at':'2026-01-01T00:00:05.000Z','kind':'result','chain':'c','node':'n0',"
         "  'resource':'web2','text':'monitor of web2: vault is gone, see http://u:pw1234@h/',"
         "  'operation':{'task':'monitor','ok':false}}]");
@@ -69,9 +71,7 @@ setup(void)
     ck_assert(mu_index_add(&view.visible, "web2", 0));
     view.user.name = "bob";
     view.state = &state;
-    ck_assert_int_eq(
-        mu_doc_parse((struct mu_span){(const unsigned char *)cib, sizeof(cib) - 1}, &view.cib, NULL),
-        0);
+    ck_assert_int_eq(mu_doc_parse(xml, &view.cib, NULL), 0);
 }
 
 static void
@@ -125,12 +125,14 @@ START_TEST(a_search_finds_only_what_matches_and_is_readable)
     ck_assert_int_eq(mu_event_search_read(request, &search, &err),
                      SEARCHES[_i].numbers ? 0 : -EINVAL);
     if (SEARCHES[_i].numbers) {
-        json_t *page = mu_event_search_run(&search, events, SEARCHES[_i].is_restricted ? &view : NULL);
+        json_t *page =
+            mu_event_search_run(&search, events, SEARCHES[_i].is_restricted ? &view : NULL);
         const json_t *notes = json_object_get(page, "notes");
 
         for (size_t i = 0; i < json_array_size(notes); i++) {
-            numbers[i] =
-                (char)('0' + json_integer_value(json_object_get(json_array_get(notes, i), "number")));
+            const json_t *number = json_object_get(json_array_get(notes, i), "number");
+
+            numbers[i] = (char)('0' + json_integer_value(number));
         }
         ck_assert_str_eq(numbers, SEARCHES[_i].numbers);
         assert_field(page, "next", SEARCHES[_i].next);

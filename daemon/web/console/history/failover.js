@@ -56,10 +56,14 @@ export const planDuring = one =>
 export const actionText = ({task, resource, node}) =>
   !resource ? `${task === "on" ? "unfence" : "fence"} ${node}` : `${task} ${resource}${node ? ` on ${node}` : ""}`;
 
+/* Steps have the time at which this node saw them, which can be late. A bar must not appear to
+ * start before its operation was initiated, or it would overlap the step that it waited for. */
 function finishedBarsOf(timeline) {
+  const initiated = new Map(timeline.steps.filter(step => step.kind === "begin").map(step => [step.id, step.after_ms]));
   const bars = timeline.steps.filter(step => step.operation && !step.operation.interval).map(step => ({
     text: actionText({...step, task: step.operation.task}),
-    from: Math.max(0, step.after_ms - step.operation.ms), to: step.after_ms,
+    from: Math.max(initiated.get(step.cause) ?? 0, step.after_ms - step.operation.ms), to: step.after_ms,
+    ms: step.operation.ms,
     kind: !step.resource ? "fence" : step.operation.ok ? step.operation.task
       : step.operation.task === "monitor" ? "probe" : "failed",
   }));
@@ -71,8 +75,7 @@ function finishedBarsOf(timeline) {
   return bars.filter(bar => bar.to > 0);
 }
 
-/* The time of an operation in the plan is from another node's clock. An operation must not appear
- * to start before the step that it had to wait for. */
+/* The same for a running operation, whose time in the plan is from another node's clock. */
 function startOf({resource, node, since}, timeline) {
   const initiated = timeline.steps.findLast(step =>
     step.kind === "begin" && step.node === node && [resource, resource?.split(":")[0]].includes(step.resource));
@@ -97,7 +100,7 @@ function drawBar(bar, endMs) {
     el("span", {class: "history-track", "aria-hidden": "true"},
       el("span", {class: "history-bar", "data-kind": bar.kind, "data-running": bar.isRunning,
                   style: {left: `min(${percent(bar.from)}, 100% - 3px)`, width: percent(bar.to - bar.from)}})),
-    el("span", {class: "history-time"}, duration(bar.to - bar.from)));
+    el("span", {class: "history-time"}, duration(bar.ms ?? bar.to - bar.from)));
 }
 
 /* Draws the operations as bars. If there are too many, the running, failed and longest stay. */

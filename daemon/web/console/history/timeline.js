@@ -68,7 +68,8 @@ function drawUnrecovered(timeline) {
   const down = state.status.down ?? [];
   const reasonOf = id => state.status.resources.find(one => one.id === id)?.reason;
   return el("div", {id: "unrecovered", class: "stack", hidden: failed.length + down.length === 0},
-    failed.length > 0 && card("Did not recover", list(failed, step => [resourceLink(step.resource), ": ", eventText(step)])),
+    failed.length > 0 && card("Did not recover",
+      list(failed, step => [resourceLink(step.resource), ": ", eventText(step)])),
     down.length > 0 && card("Down now",
       list(down, id => [resourceLink(id), reasonOf(id) && `: ${reasonOf(id)}`]),
       el("p", {class: "dim help"}, "This is the current status. The cause can be this failover or another event.")));
@@ -88,8 +89,8 @@ export default parameters => {
         isOver(timeline) ? drawUnrecovered(timeline) : drawWaits(timeline),
         el("div", {id: "timeline"}, card("Timeline", drawBars(timeline, BARS_MAX) || el("p", {class: "dim"}, "No operations."))),
         el("div", {id: "steps", class: "history-log"}, card("Steps",
-          timeline.truncated && el("p", {class: "warn"}, "This failover had too many steps to record. For the later ones, see the ",
-            link("events", "events"), "."),
+          timeline.truncated && el("p", {class: "warn"},
+            "This failover had too many steps to record. For the later ones, see the ", link("events", "events"), "."),
           page(timeline.steps, stepsTable))),
       ]),
     ];
