@@ -17,7 +17,8 @@ const PAGE_SIZE = 15;
 const REASONS_MAX = 5;
 const RISKS = {high: ["bad", "✗", "high risk"], medium: ["warn", "▲", "medium risk"], low: ["dim", "●", "low risk"]};
 
-const remedy = text => el("p", null, el("span", {class: "dim"}, "Remedy: "), text.startsWith("muster ") ? el("code", null, text) : text);
+const remedy = text =>
+  el("p", null, el("span", {class: "dim"}, "Remedy: "), text.startsWith("muster ") ? el("code", null, text) : text);
 
 const findingRow = one => el("li", null,
   el("p", {class: "row"}, stateMark(RISKS[one.risk] ?? ["dim", "●", one.risk]),
@@ -88,7 +89,8 @@ function drawResult(verb, draw) {
   if (value.error) return failure(new Error(`cannot run "muster ${verb}", so its result is unknown: ${value.error.message}`));
   return el("div", {id: verb, class: "stack"},
     el("p", {class: "dim"}, "Result of ", el("time", {datetime: value.at}, clock(value.at)), ` (${age(value.at)} ago). `,
-      value.revision !== state.status.cluster.revision && el("span", {class: "warn"}, "The cluster has changed since; run the checks again.")),
+      value.revision !== state.status.cluster.revision &&
+        el("span", {class: "warn"}, "The cluster has changed since; run the checks again.")),
     draw(value.answer));
 }
 

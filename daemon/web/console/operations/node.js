@@ -117,7 +117,8 @@ export default ({name}) => {
           drawState(node), drawOverrides(overrides.filter(one => one.node === name)),
           card("Resources", items.length
             ? page(items, shown => table("Resources on this node", COLUMNS, shown.map(item => resourceRow(item, false))))
-            : el("p", {class: "dim"}, node.unclean ? "Unknown until the node is fenced." : "No resources are running on this node."))),
+            : el("p", {class: "dim"},
+              node.unclean ? "Unknown until the node is fenced." : "No resources are running on this node."))),
         el("div", {class: "stack"}, drawLoad(node), drawAttributes(node, attributesPage))),
     ];
   };

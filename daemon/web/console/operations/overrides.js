@@ -60,5 +60,6 @@ export function drawMaintenance() {
   const all = state.status.overrides.filter(one => one.kind === "maintenance");
   return all.length > 0 && el("section", {id: "maintenance", class: "card", "aria-label": "Maintenance"},
     el("ul", {class: "list"}, all.slice(0, BANNER_MAX).map(overrideRow),
-      all.length > BANNER_MAX && el("li", null, `${all.length - BANNER_MAX} more are in maintenance; see the `, link("overview"), ".")));
+      all.length > BANNER_MAX &&
+        el("li", null, `${all.length - BANNER_MAX} more are in maintenance; see the `, link("overview"), ".")));
 }

@@ -69,7 +69,8 @@ function drawState(item, overrides) {
     facts([
       ["State", [stateMark(stateOf(one, tally)), noteOf(one) && `: ${noteOf(one)}`]],
       [one.state === "unknown" ? "Last seen on" : "Node", nodes.length > NODE_LINKS_MAX ? briefly(placesOf(tally))
-        : nodes.length > 0 && nodes.map((node, i) => [i > 0 && ", ", nodeLink(node), tally.promotedNodes.has(node) && " (promoted)"])],
+        : nodes.length > 0 && nodes.map((node, i) =>
+          [i > 0 && ", ", nodeLink(node), tally.promotedNodes.has(node) && " (promoted)"])],
       ["Since", tally.since && `${dateTime(tally.since)} (${age(tally.since)} ago)`],
       ["Type", isFencing(item) ? `${typeOf(one)}, a fence device` : typeOf(one)],
       ["Part of", one.parent && resourceLink(one.parent)],
@@ -77,7 +78,8 @@ function drawState(item, overrides) {
     ]),
     isImplied ? el("p", {class: "dim"}, "A guest node implies this resource. To change it, open that node's resource.")
       : el("div", {class: "row"}, drawControls(item, overrides)),
-    target !== one.id && may("start", target) && el("p", {class: "dim"}, "Actions apply to all instances of ", resourceLink(target), "."),
+    target !== one.id && may("start", target) &&
+      el("p", {class: "dim"}, "Actions apply to all instances of ", resourceLink(target), "."),
     el("p", {class: "row ops-links"}, related("Constraints", "constraints", top.one.id),
       related("Show on the map", "map", top.one.id), related("Events", "events", configuredId(one.id))));
 }
