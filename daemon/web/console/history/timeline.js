@@ -58,7 +58,8 @@ function drawWaits(timeline) {
   ].filter(Boolean);
   const next = (plan?.actions ?? []).filter(one => one.kind === "resource" && !one.in_flight && one.task !== "monitor");
   return el("div", {id: "waits"}, card("Waiting for",
-    waits.length ? list(waits) : plan && el("p", null, "No operation is running. See the problems in the ", link("overview", ""), "."),
+    waits.length ? list(waits)
+      : plan && el("p", null, "No operation is running. See the problems in the ", link("overview", ""), "."),
     next.length > 0 && el("p", {class: "dim"}, `Planned next: ${briefly(next.map(actionText))}.`)));
 }
 
