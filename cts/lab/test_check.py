@@ -112,6 +112,9 @@ class QuorumDevice(CheckTest):
         self.lab.cut("qnetd")
         self.lab.wait(lambda: self.told(self.findings(), "casts no vote"),
                       "the vote is missed")
+        self.lab.wait(lambda: not json.loads(self.good("simulate", "--brief", "node-down", "node2", "--format",
+                                                       "json"))["steps"][-1]["quorate"],
+                      "the simulation counts on no vote of the quorum device")
 
 
 class FailingFencing(CheckTest):

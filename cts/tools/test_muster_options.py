@@ -25,7 +25,8 @@ READ = (r"(?:mu_arguments_(?:has|text|number|next)|mu_timespec_before|take\w*)"
 # Valid arguments, where a command needs some.
 ARGUMENTS = {
     "schedule preview": "hourly --format json",
-    "apply": "-", "simulate": "--format json", "resource move": "web beta", "resource ban": "web beta",
+    "apply": "-", "simulate": "node-down alpha --format json",
+    "resource move": "web beta", "resource ban": "web beta",
     "node drain": "alpha --dry-run", "job submit": "-- true", "configure show": "web",
     "configure get_property": "no-quorum-policy"}
 # Sample values by placeholder; "2" for the others.
@@ -131,6 +132,8 @@ class Options(OnFile):
                 text += source("tools/setup/self_fencing.c")
             if "mu_job_options_read(" in text:
                 text += source("tools/muster/job_options.c")
+            if "mu_muster_simulate_run(" in text:
+                text += source("tools/muster/simulate.c")
             if option["name"] != "--format":
                 self.assertIn(option["name"], re.findall(READ, text), command)
         self.assertEqual(set(re.findall(READ, "".join(texts))),

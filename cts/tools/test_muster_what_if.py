@@ -244,6 +244,19 @@ class WhatIfTest(OnFile):
                 self.assertEqual((outcomes[name]["outcome"], outcomes[name]["to"]), ("blocked", None))
                 self.assertIn(reason, outcomes[name]["reason"])
 
+    def test_outcomes_without_any_fence_device(self):
+        self.good("configure", "delete", "power", "--force")
+        step = self.last_step("node-down", "n1")
+        self.assertEqual(step["fencing"], [{"node": "n1", "obstacle": "no fence device is configured"}])
+        self.assertEqual({one["rsc"]: one["reason"] for one in step["outcomes"]},
+                         dict.fromkeys(("db", "web"), "fencing is enabled but no fence device is configured"))
+
+    def test_outcomes_count_the_other_replicas_of_a_bundle(self):
+        path = f"{os.path.dirname(os.path.abspath(__file__))}/../audit/bundle-promoted.xml"
+        self.assertEqual({one["rsc"]: (one["instances_left"], one["promoted_left"])
+                          for one in self.last_step("node-down", "n1", path)["outcomes"] if "instances_left" in one},
+                         {"store-podman-2": (2, 0), "store-2": (2, 0), "db:2": (2, 0)})
+
     def test_brief_omits_the_actions(self):
         text = self.good("simulate", "--brief", "node-down", "n1")
         self.assertIn("    db: n1 -> n2\n", text)

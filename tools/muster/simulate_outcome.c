@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/muster/simulate_outcome.h"
 
+#include <string.h>
+
 #include "base/text.h"
+#include "explain/why.h"
 #include "sched/intent.h"
 #include "tools/muster/simulate_match.h"
 
@@ -128,8 +131,11 @@ reason_find(const struct build *build, uint32_t index)
     if (course->obstacles[index]) {
         return course->obstacles[index];
     }
-    if (now->current != MU_PLAN_NONE && !now->is_managed && !now->is_blocked) {
-        return now->is_in_maintenance ? "it is in maintenance" : "it is unmanaged";
+    if (now->current != MU_PLAN_NONE && (!now->is_managed || now->is_blocked)) {
+        return mu_why_kept(&(struct mu_why){.arena = build->arena,
+                                            .snapshot = course->snapshot,
+                                            .plan = course->last},
+                           index);
     }
     if (build->reasons[index]) {
         return build->reasons[index];
@@ -138,6 +144,26 @@ reason_find(const struct build *build, uint32_t index)
         return "this partition does not have quorum";
     }
     return is_on_lost_node(course->last, now) ? "its node is not fenced" : now->blocked;
+}
+
+/* Each replica of a bundle has a container, an address and a connection of its own. The parts of
+ * one kind count as instances of each other. */
+static struct tally *
+tally_find(const struct build *build, uint32_t resource)
+{
+    const struct mu_config *config = build->course->snapshot->config;
+    const struct mu_config_resource *own = &config->resources[resource];
+    uint32_t outermost = mu_config_outermost(config, resource);
+
+    for (uint32_t i = 0; own->is_implied && own->type && i < resource; i++) {
+        const struct mu_config_resource *other = &config->resources[i];
+
+        if (other->is_implied && other->type && mu_config_outermost(config, i) == outermost &&
+            strcmp(other->type, own->type) == 0) {
+            return &build->tallies[i];
+        }
+    }
+    return &build->tallies[resource];
 }
 
 static void
@@ -180,7 +206,7 @@ outcome_build(const struct build *build, uint32_t index)
     }
     if (was->config != MU_PLAN_NONE &&
         mu_intent_has_copies(course->snapshot->config, was->config)) {
-        const struct tally *tally = &build->tallies[was->config];
+        const struct tally *tally = tally_find(build, was->config);
 
         (void)json_object_set_new(outcome, "instances_left", json_integer(tally->active));
         (void)json_object_set_new(outcome, "promoted_left", json_integer(tally->promoted));
@@ -203,8 +229,10 @@ last_index(struct build *build)
         const struct mu_plan_instance *one = &last->instances[i];
 
         if (one->config != MU_PLAN_NONE && is_working(last, one)) {
-            build->tallies[one->config].active++;
-            build->tallies[one->config].promoted += one->role_before == MU_ROLE_PROMOTED;
+            struct tally *tally = tally_find(build, one->config);
+
+            tally->active++;
+            tally->promoted += one->role_before == MU_ROLE_PROMOTED;
         }
     }
 }

@@ -9,6 +9,7 @@
 #include "explain/why.h"
 #include "sched/history.h"
 #include "sched/intent.h"
+#include "tools/common/field.h"
 #include "tools/common/line_fold.h"
 #include "tools/common/output.h"
 #include "tools/muster/simulate.h"
@@ -128,14 +129,20 @@ downtime_tell(struct step *step, const struct mu_plan *plan,
                   "measured", one->unmeasured == MU_PLAN_NONE, "text", text));
 }
 
+/* A blocked fencing is planned again in each round, but is listed once. */
 static void
-fencing_add(struct step *step, const struct mu_action *action, const char *obstacle)
+fencing_add(const struct step *step, uint32_t node, const char *obstacle)
 {
-    if (step->fencing && action->kind == MU_ACTION_FENCE && action->task != MU_TASK_FENCE_ON) {
-        (void)json_array_append_new(
-            step->fencing, json_pack("{s:s, s:s?}", "node",
-                                     step->simulation->snapshot->status->nodes[action->node].name,
-                                     "obstacle", obstacle));
+    const char *name = step->simulation->snapshot->status->nodes[node].name;
+
+    for (size_t i = 0; i < json_array_size(step->fencing); i++) {
+        if (mu_field_is(json_array_get(step->fencing, i), "node", name)) {
+            return;
+        }
+    }
+    if (step->fencing) {
+        (void)json_array_append_new(step->fencing,
+                                    json_pack("{s:s, s:s?}", "node", name, "obstacle", obstacle));
     }
 }
 
@@ -158,7 +165,9 @@ round_do(struct step *step, const struct mu_plan *plan)
         if (action->kind == MU_ACTION_PSEUDO) {
             continue;
         }
-        fencing_add(step, action, obstacles[i]);
+        if (action->kind == MU_ACTION_FENCE && action->task != MU_TASK_FENCE_ON) {
+            fencing_add(step, action->node, obstacles[i]);
+        }
         if (step->actions && !simulation->is_brief) {
             json_t *one = mu_muster_simulate_action_json(before, action,
                                                          step->actions_count);
@@ -430,6 +439,12 @@ step_build(const struct step *step, const char *event, json_t *changes, json_t *
         "quorate", simulation->snapshot->is_quorate, "resets", simulation->resets, "fencing",
         step->fencing, "outcomes", outcomes_build(step), "unmonitored", simulation->is_unmonitored);
 
+    /* Without any fence device, the scheduler does not even plan the fencing. */
+    for (uint32_t i = 0; step->last->lacks_fence_device && i < step->last->nodes_count; i++) {
+        if (step->last->nodes_before[i].is_unclean) {
+            fencing_add(step, i, "no fence device is configured");
+        }
+    }
     if (simulation->is_brief) {
         (void)json_object_del(object, "actions");
     }
