@@ -48,7 +48,7 @@ function describePlace(subject, score, place) {
 function describeLocation({element, sets, score}) {
   const pattern = element.getAttribute("rsc-pattern");
   const subject = pattern ? subjectOf({ids: [`resources that match /${pattern}/`], qualifier: roleOf(element.getAttribute("role"))})
-                          : listOf(sets.map(subjectOf), "and");
+                          : sets.map(subjectOf).join(", ");
   const rules = childrenOf(element, "rule");
   if (!rules.length) return describePlace(subject, score, element.getAttribute("node"));
   return rules.map(rule => {
@@ -63,7 +63,7 @@ function describeLocation({element, sets, score}) {
 
 function describeOrder({element, sets, isOptional, isSerial}) {
   const steps = sets.map(({ids, qualifier, isSequential, needsAll}) =>
-    `${qualifier} ${isSequential ? briefly(ids, ", then ") : listOf(ids, needsAll ? "and" : "or")}`).join(", then ");
+    `${qualifier} ${isSequential && needsAll ? briefly(ids, ", then ") : listOf(ids, needsAll ? "and" : "or")}`).join(", then ");
   if (isSerial) return `Never run these actions at the same time: ${steps.replaceAll(", then ", ", ")}`;
   return `First ${steps}${isOptional ? ", but only if these actions are due together" : ""}` +
     (isFalse(element.getAttribute("symmetrical")) ? "; the opposite actions are not ordered" : "");

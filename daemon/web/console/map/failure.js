@@ -45,9 +45,12 @@ export function predict(fields) {
           isUnsettled: steps.length > 1 && steps[0].outcomes.length > 0};
 }
 
-function downtimeOf({downtime_ms: ms, measured}) {
-  if (ms === undefined) return null;
-  return ms === 0 && measured ? "no downtime" : `down for ${measured ? "about" : "at most"} ${brief(ms)}`;
+const durationOf = ({downtime_ms: ms, measured}) => `${measured ? "about" : "at most"} ${brief(ms)}`;
+
+function downtimeOf(one) {
+  if (one.downtime_ms === undefined) return null;
+  if (one.downtime_ms === 0 && one.measured) return "no downtime";
+  return `${one.promoted ? "no promoted instance" : "down"} for ${durationOf(one)}`;
 }
 
 function verdictOf(step, services) {
@@ -84,8 +87,7 @@ function detailOf(one) {
   }
   if (isDown(one)) return `${count(one.instances_left, "other instance")} ${one.instances_left === 1 ? "keeps" : "keep"} running.`;
   const place = {moves: `from ${one.from}`, starts: null}[one.outcome];
-  const text = [place === undefined ? `on ${one.to}` : place, one.promoted && one.outcome !== "promoted" && "promoted",
-                downtimeOf(one)].filter(Boolean).join(", ");
+  const text = [place === undefined ? `on ${one.to}` : place, downtimeOf(one)].filter(Boolean).join("; ");
   return text && `${sentence(text)}.`;
 }
 
@@ -99,23 +101,28 @@ function drawOutcomes(title, outcomes) {
       el("p", {class: "help"}, rest.map(one => `${one.rsc} ${markOfOutcome(one)[2]}`).join("; "))));
 }
 
-export function drawPrediction({error, step, isUnsettled}, scene, isNode) {
+/* Draws the prediction of the 'view' of map.js. */
+export function drawPrediction({prediction: {error, step, isUnsettled}, scene, configuration, failing}) {
   if (!step) return error ? failure(error) : el("p", {class: "dim"}, "Simulating …");
   const isOfDevice = one => scene.items.has(one.rsc) && isDevice(scene.items.get(one.rsc));
-  const services = step.outcomes.filter(one => !isOfDevice(one));
+  const isOfConnection = one => Boolean(scene.items.get(one.rsc)?.one.remote_node);
+  const services = step.outcomes.filter(one => !isOfDevice(one) && !isOfConnection(one));
   const verdict = verdictOf(step, services);
   const timed = services.filter(one => one.downtime_ms > 0);
   const longest = {downtime_ms: Math.max(...timed.map(one => one.downtime_ms)), measured: timed.every(one => one.measured)};
   return el("div", {id: "prediction", class: "stack"},
     el("div", {id: "verdict", class: `map-verdict ${verdict[0]}`, role: "status"}, el("strong", null, stateMark(verdict)),
-      timed.length > 0 && !step.unmonitored && el("p", null, `What recovers is ${downtimeOf(longest)} after the failure is detected.`)),
+      timed.length > 0 && !step.unmonitored && el("p", null, `The longest interruption is ${durationOf(longest)}, plus the time to detect the failure.`)),
     isUnsettled && el("p", {class: "warn"}, "The cluster is still changing. This prediction starts from the state that it is about to reach."),
-    drawConditions(step, isNode),
+    configuration?.isPartial && el("p", {class: "warn"},
+      "Your ACL role hides a part of the configuration, so the cluster might react differently."),
+    drawConditions(step, Boolean(failing)),
     drawOutcomes("Stays down", services.filter(isOutage)),
     drawOutcomes("Moves", services.filter(one => one.outcome === "moves" || one.outcome === "starts")),
     drawOutcomes("Restarts", services.filter(one => one.outcome === "restarts")),
     drawOutcomes("Clone instances", services.filter(one => isDown(one) ? !isOutage(one) : /moted$/.test(one.outcome))),
+    drawOutcomes("Connections to remote nodes", step.outcomes.filter(isOfConnection)),
     drawOutcomes("Fence devices", step.outcomes.filter(isOfDevice)),
     timed.length > 0 && !longest.measured && el("p", {class: "dim help"},
-      "“At most” counts an operation that has never run in this cluster with its timeout."));
+      "“At most” means that an operation has never run in this cluster, so its timeout is assumed."));
 }

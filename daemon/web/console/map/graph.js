@@ -14,7 +14,7 @@ import {BOX, graphOf, isJunction, layOut, neighborhoodOf, shorten} from "./layou
 import {kindOf, leavesOf, markOf} from "./scene.js";
 
 const NARROW = matchMedia("(max-width: 45rem)");
-const SCALE_MIN = 0.75;
+const SCALE_MIN = 0.7;
 const STYLES = ["order", "together", "apart"];
 
 const styleOf = ({type, isNegative}) => type === "order" ? "order" : isNegative ? "apart" : "together";

@@ -33,7 +33,7 @@ function drawNode(view, node) {
     el("p", null, stateMark(nodeState(node)), node.reason && el("span", {class: "dim"}, `: ${node.reason}`)),
     el("div", {class: "row"}, linkButton("Open node", "node", name), addButton({node: name})),
     el("h3", null, `If ${name} fails`),
-    view.prediction ? drawPrediction(view.prediction, view.scene, true)
+    view.prediction ? drawPrediction(view)
       : el("p", {class: "dim"}, "This node is not online. Select another node to see what a further failure would do."),
     drawConstraints(view, ({constraints}) => constraints.filter(one => one.element.getAttribute("node") === name)));
 }
@@ -54,7 +54,7 @@ function drawResource(view, [item, ...others]) {
     el("h3", null, victim ? `If ${victim.one.id} fails on ${victim.hosts[0]}` : "If it fails"),
     candidates.length > 1 && view.form.field("victim", "Failing member",
       {choices: candidates.map(leaf => [leaf.one.id, `${leaf.one.id} on ${leaf.hosts[0]}`])}),
-    view.prediction ? drawPrediction(view.prediction, view.scene, false)
+    view.prediction ? drawPrediction(view)
       : el("p", {class: "dim"}, "This resource is not running normally, so there is no failure to simulate."),
     drawConstraints(view, relations => constraintsOf(relations, constrained), constrained));
 }

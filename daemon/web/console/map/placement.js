@@ -12,7 +12,7 @@ import {markOfOutcome} from "./failure.js";
 import {NOWHERE, byTop, isDevice, kindOf, markOf} from "./scene.js";
 
 const CARDS_MAX = 9;
-const NEIGHBORS_MAX = 6;
+const NEIGHBORS_MAX = 4;
 const LEAVES_MAX = 16;
 const TILES_MAX = 256;
 
@@ -80,9 +80,11 @@ const drawCard = (view, node) => el("div", {class: `map-node ${view.failing === 
     el("small", null, stateMark(stateOfNode(view, node)))),
   drawContent(view, node.name));
 
+const failedOn = (view, node) => (view.scene.leaves.get(node.name) ?? []).filter(leaf => leaf.one.failed).length;
+
 function drawTile(view, node, involved) {
   const leaves = view.scene.leaves.get(node.name) ?? [];
-  const failed = leaves.filter(leaf => leaf.one.failed).length;
+  const failed = failedOn(view, node);
   const mark = failed && node.online ? ["bad", "✗", `${failed} failed`] : stateOfNode(view, node);
   const title = `${mark[2]}, ${count(leaves.length, "resource")}`;
   return el("div", {
@@ -101,14 +103,16 @@ function drawLarge(view, page) {
   const found = !view.search ? nodes : nodes.filter(node => view.matches(node.name) ||
     leaves.get(node.name)?.some(leaf => view.matches(leaf.one.id) || view.matches(leaf.top.one.id)));
   const opened = view.search ? found : [...involved].map(name => nodes.find(node => node.name === name)).filter(Boolean);
+  /* These come first, because not all tiles are visible at once. */
+  const isTroubled = node => nodeState(node)[0] !== "good" || failedOn(view, node) > 0;
   return {
     cards: opened.slice(0, NEIGHBORS_MAX),
     tiles: [
-      page(found, shown => el("div", {class: "map-tiles", role: "group", "aria-label": "All nodes"},
+      page([...found].sort((a, b) => isTroubled(b) - isTroubled(a)), shown => el("div", {class: "map-tiles", role: "group", "aria-label": "All nodes"},
         shown.map(node => drawTile(view, node, involved)))),
       el("p", {class: "dim help"}, !found.length ? "No node or running resource matches the search."
         : opened.length > NEIGHBORS_MAX ? `The first ${NEIGHBORS_MAX} of ${opened.length} ${view.search ? "matching" : "involved"} nodes are open below.`
-        : "A tile shows the number of resources on the node. Select a tile to see them."),
+        : `${count(found.length, "node")}, those with problems first. The number counts the resources; select a node to see them.`),
     ],
   };
 }

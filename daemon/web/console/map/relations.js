@@ -118,6 +118,6 @@ export function linksOf({type, sets, isNegative, isSerial}) {
     const isMutual = set.ids.length > 1 && (isSerial || isNegative && set.isSequential);
     const inner = isMutual ? [{sources: set, targets: null}] : !set.isSequential ? []
       : set.ids.slice(1).map((_, k) => ({sources: part(set, k, k + 1), targets: part(set, k + 1, k + 2)}));
-    return i ? [{sources: part(sets[i - 1], -1), targets: part(set, 0, 1)}, ...inner] : inner;
+    return i ? [{sources: part(sets[i - 1], sets[i - 1].needsAll ? -1 : 0), targets: part(set, 0, 1)}, ...inner] : inner;
   });
 }
