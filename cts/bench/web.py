@@ -84,7 +84,7 @@ def measure_metrics() -> None:
         os.chmod(f"{folder}/muster", 0o755)
         metrics = free_address()
         with Cluster(large(RESOURCES_COUNT), "--metrics", metrics,
-                     path=f"{folder}:{os.environ['PATH']}") as cluster:
+                     path=f"{folder}:{os.environ['PATH']}"):
             measure_scrapes(metrics)
 
 

@@ -178,6 +178,12 @@ class Access(ConsoleTest):
         if self.lab.shell("node2", "cat /probe >/dev/null; stat -c %X /probe").strip() == "1000":
             self.skipTest("the file system does not record reads")
 
+    def test_output_that_is_not_utf8_arrives(self):
+        self.lab.write("node2", "/run/garbled", "#!/bin/sh\nprintf '\"a\\377\"'; printf 'b\\303' >&2\n")
+        self.lab.shell("node2", "chmod 755 /run/garbled; mount --bind /run/garbled $(command -v muster)")
+        self.addCleanup(self.lab.shell, "node2", "umount $(command -v muster)")
+        self.assertEqual(self.answer("bert", "/api/audit", None), {"code": 0, "answer": "a?", "said": "b?"})
+
     def become(self, user):
         self.console.value(f"localStorage.token = {json.dumps(self.tokens[user])}; window.isOld = true; "
                            "location.hash = '#/resource/web'; location.reload()")

@@ -113,6 +113,18 @@ class Http(unittest.TestCase):
         login = request(self.page, "/api/login", {"user": user, "password": PASSWORD, "token": True}, source)
         return {"X-Muster-Token": json.loads(login.text)["token"]}
 
+    def test_routes_of_0_2(self):
+        self.cluster.timelines[None] = {}
+        self.cluster.deeds = dict.fromkeys(("why", "audit", "stop"), lambda _: (0, {}, ""))
+        token = self.token("anna")
+        for path, body in (("me", None), ("status", None), ("history", None), ("timeline", None), ("audit", None),
+                           ("why?resource=web", None), ("do", {"do": "stop", "resource": "web", "preview": True})):
+            self.assertEqual(request(self.page, f"/api/{path}", body).status, 401, path)
+            response = request(self.page, f"/api/{path}", body, **token)
+            self.assertEqual((response.status, json.loads(response.text).get("error")), (200, None), path)
+        self.assertEqual(request(self.page, "/api/do", {}, **token).status, 400)
+        self.assertEqual(request(self.page, "/api/why?resource=%ff", **token).status, 400)
+
     def test_a_large_request_of_an_expired_session_asks_for_a_login(self):
         self.assertEqual(request(self.page, "/api/do", {"do": "apply", "text": "a" * 100000},
                                  **{"X-Muster-Token": "gone.gone"}).status, 401)
@@ -176,8 +188,8 @@ class Manual(unittest.TestCase):
 
     def test_routes(self):
         text = self.section("ROUTES")
-        self.assertCountEqual([(path, method) for method, path in re.findall(r"^\.It (GET|POST) ([\w/-]+)", text, re.M)],
-                              routes())
+        listed = re.findall(r"^\.It (GET|POST) ([\w/-]+)", text, re.M)
+        self.assertCountEqual([(path, method) for method, path in listed], routes())
         self.assertCountEqual(re.findall(r"^\.Ic ([\w-]+)", text.split("/api/ask")[1].split(".It ")[0], re.M),
                               questions())
 

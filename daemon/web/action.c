@@ -243,7 +243,6 @@ int
 mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_errbuf *err)
 {
     const char *verb = json_string_value(json_object_get(request, "do"));
-    const json_t *preview = json_object_get(request, "preview");
     const struct row *row = NULL;
     const char *key;
 
@@ -264,9 +263,7 @@ mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_
         return -EINVAL;
     }
     memset(ret_action, 0, sizeof(*ret_action));
-    key = preview && !json_is_boolean(preview) && !json_is_null(preview)
-              ? "preview"
-              : add_arguments(ret_action, row, request);
+    key = add_arguments(ret_action, row, request);
     if (key) {
         mu_errbuf_set(err, "invalid request: field \"%s\" is missing, invalid or too long", key);
         return -EINVAL;

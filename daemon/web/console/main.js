@@ -21,7 +21,7 @@ const $ = id => document.getElementById(id);
 let view = null; /* {section, route, key, open, draw} */
 let viewsCount = 0;
 let owner = null; /* The name of the user for whom this page was drawn. */
-let hiddenDialogs = [];
+const hiddenDialogs = [];
 let isLeaving = false;
 
 const notice = (title, text) => () => () => [heading(title), el("p", null, text)];
