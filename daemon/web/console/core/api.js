@@ -63,8 +63,9 @@ export const ask = (request, fields) => call("/api/ask", {request, ...fields});
 export async function run(request) {
   const doubt = "preview" in request && doubtOf(state);
   if (doubt) throw new Error(`${doubt}. Nothing was changed; try again later, or use the console of another node.`);
-  const {code, answer, said} = await call("/api/do", request);
-  const remarks = said.split("\n").map(line => line.replace(/^muster[a-z -]*: (warning: )?/, "").trim());
+  /* Frozen: a field of the API. */
+  const {code, answer, said: stderr} = await call("/api/do", request);
+  const remarks = stderr.split("\n").map(line => line.replace(/^muster[a-z -]*: (warning: )?/, "").trim());
   return {code, answer, remarks: remarks.filter(text => text)};
 }
 
