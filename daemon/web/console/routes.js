@@ -28,6 +28,10 @@ export const SECTIONS = {
     {path: "new-fence-device", module: "resources/new-device.js"},
   ],
   "Configuration": [
+    {path: "editor", module: "configuration/editor.js", tab: "Editor"},
+    {path: "templates", module: "configuration/templates.js", tab: "Templates"},
+    {path: "revisions", module: "configuration/revisions.js", tab: "Revisions"},
+    {path: "revision/:id", module: "configuration/revision.js"},
     {path: "options", module: "resources/options.js", tab: "Options"},
   ],
   "Jobs": [

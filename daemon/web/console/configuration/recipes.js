@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Recipes: the configurations of doc/recipes, with fields in the place of the examples.
+ *
+ * A field is [name, kind, label, the recipe's value, help]. The kind "id" is the ID of a new
+ * object. write() gets the values and returns the statements.
+ *
+ * Invariant: with the values of its recipe, a template gives the configuration of the recipe. */
+
+import {quote} from "./crm.js";
+
+/* Quotes each value of a template literal. A line that starts with a space continues a statement. */
+const crm = (texts, ...values) => texts.reduce((all, text, i) => all + quote(values[i - 1]) + text)
+  .replace(/^\n/, "").replace(/\n +/g, " \\\n\t").replace(/\n?$/, "\n");
+
+const prefer = (id, node) => node ? crm`location ${`${id}-on-${node}`} ${id} 50: ${node}` : "";
+
+const address = example => ["address", "address", "Virtual IP address", example, "An unused address in the subnet of the nodes."];
+const NETMASK = ["netmask", "number", "Prefix length", "24"];
+const NODE = ["node", "node", "Preferred node", "node1", "The service starts there, but does not move back after a failover."];
+
+export const RECIPES = {
+  "nginx": {
+    title: "Virtual IP with nginx",
+    summary: "nginx runs on one node at a time, behind an address that moves with it.",
+    prepare: [
+      "Install nginx and curl, and run: systemctl disable --now nginx",
+      "Deploy the same nginx configuration and content to every node.",
+      "Let nginx serve its status page (stub_status) at the status URL.",
+    ],
+    fields: [
+      ["group", "id", "Service name", "site"], address("192.0.2.10"), NETMASK, NODE,
+      ["config", "text", "nginx configuration file", "/etc/nginx/nginx.conf"],
+      ["status", "text", "Status URL", "http://127.0.0.1:8080/nginx_status", "The monitor fetches this page."],
+      ["ip", "id", "ID of the address", "ip"], ["server", "id", "ID of the web server", "nginx"],
+    ],
+    write: v => crm`
+primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} cidr_netmask=${v.netmask}
+  op monitor interval=10s
+primitive ${v.server} ocf:heartbeat:nginx
+  params configfile=${v.config} status10url=${v.status}
+  op monitor interval=10s timeout=30s OCF_CHECK_LEVEL=10
+  meta migration-threshold=3 failure-timeout=10min
+group ${v.group} ${v.ip} ${v.server} meta resource-stickiness=100` + prefer(v.group, v.node),
+  },
+  "haproxy": {
+    title: "Active/active web tier behind HAProxy",
+    summary: "nginx runs on all nodes. HAProxy runs on one, behind a virtual IP address, and balances the requests.",
+    prepare: [
+      "Install nginx and haproxy, and run: systemctl disable --now nginx haproxy",
+      "Let nginx listen on port 8080, because HAProxy takes port 80.",
+      "Enable the health checks of muster-web (--metrics 0.0.0.0:9664).",
+      "In haproxy.cfg, bind the virtual IP address and list every node as a server.",
+    ],
+    fields: [
+      ["group", "id", "Service name", "balancer"], address("192.0.2.10"), NODE,
+      ["clone", "id", "ID of the clone of web servers", "web"],
+      ["server", "id", "ID of the web server", "nginx", "The health check in haproxy.cfg names this ID."],
+      ["ip", "id", "ID of the address", "ip"], ["proxy", "id", "ID of HAProxy", "haproxy"],
+    ],
+    write: v => crm`
+primitive ${v.server} systemd:nginx op monitor interval=10s
+clone ${v.clone} ${v.server}
+primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} op monitor interval=10s
+primitive ${v.proxy} systemd:haproxy op monitor interval=10s
+group ${v.group} ${v.ip} ${v.proxy} meta resource-stickiness=100` + prefer(v.group, v.node),
+  },
+  "postgresql": {
+    title: "PostgreSQL",
+    summary: "A primary and standbys with synchronous replication. A virtual IP address follows the primary.",
+    prepare: [
+      "Install postgresql, and mask its systemd units.",
+      "Store the password of the replication user in ~postgres/.pgpass.",
+      "Create the database and the replication user on one node, and copy it to the others with pg_basebackup.",
+      "Stop PostgreSQL on all nodes.",
+    ],
+    fields: [
+      ["clone", "id", "Service name", "databases"], address("192.0.2.11"),
+      ["nodes", "nodes", "Nodes", "node1 node2 node3", "The nodes that have a copy of the database, separated by spaces."],
+      ["pgctl", "text", "Path of pg_ctl", "/usr/lib/postgresql/15/bin/pg_ctl"],
+      ["data", "text", "Data directory", "/var/lib/pgsql/data"], ["log", "text", "Log file", "/var/lib/pgsql/log"],
+      ["user", "text", "Replication user", "replicator"],
+      ["db", "id", "ID of the database", "db"], ["ip", "id", "ID of the address", "db-ip"],
+      ["prefix", "prefix", "Prefix of the constraint IDs", "ip"],
+    ],
+    write: v => crm`
+primitive ${v.db} ocf:heartbeat:pgsql
+  params pgctl=${v.pgctl} pgdata=${v.data}
+  socketdir=/run/postgresql logfile=${v.log} rep_mode=sync repuser=${v.user}
+  node_list=${v.nodes} master_ip=${v.address} xlog_check_count=1
+  op start timeout=120s op stop timeout=120s
+  op promote timeout=120s op demote timeout=120s op notify timeout=90s
+  op monitor interval=2s timeout=60s role=Promoted
+  op monitor interval=3s timeout=60s role=Unpromoted
+  meta migration-threshold=3 resource-stickiness=100
+clone ${v.clone} ${v.db} meta promotable=true notify=true
+primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} op monitor interval=10s
+colocation ${v.prefix}-with-primary inf: ${v.ip} ${v.clone}:Promoted
+order ${v.prefix}-after-promote Mandatory: ${v.clone}:promote ${v.ip}:start symmetrical=false
+order ${v.prefix}-after-demote Optional: ${v.clone}:demote ${v.ip}:stop symmetrical=false`,
+  },
+  "nfs-drbd": {
+    title: "NFS server on DRBD",
+    summary: "Two nodes serve one NFS export from a mirrored disk, without shared storage.",
+    prepare: [
+      "Use a cluster of two nodes. Install muster-pacemaker-compat, drbd-utils, nfs-kernel-server and psmisc.",
+      "Disable nfs-server, mask rpc-statd, and make nfsdcld a part of nfs-server.service.",
+      "Create the DRBD resource with its fencing handlers, an ext4 file system on it, and the exported directory.",
+      "Take the DRBD device down on both nodes.",
+    ],
+    fields: [
+      ["group", "id", "Service name", "nfs"], address("192.0.2.12"), NETMASK, NODE,
+      ["clients", "example", "Clients", "192.0.2.0/24", "The network that may mount the export."],
+      ["options", "text", "Export options", "rw,sync,no_root_squash", "Remove no_root_squash unless root on the clients needs full access."],
+      ["resource", "text", "DRBD resource", "nfs"], ["device", "text", "DRBD device", "/dev/drbd0"],
+      ["mount", "text", "Mount point", "/srv/nfs", "Its subdirectory data is exported."],
+      ["drbd", "id", "ID of DRBD", "drbd"], ["clone", "id", "ID of the DRBD clone", "mirror"], ["fs", "id", "ID of the file system", "fs"],
+      ["server", "id", "ID of the NFS server", "server"], ["export", "id", "ID of the export", "export"], ["ip", "id", "ID of the address", "nfs-ip"],
+    ],
+    write: v => crm`
+primitive ${v.drbd} ocf:linbit:drbd params drbd_resource=${v.resource}
+  op start timeout=240s op stop timeout=100s op promote timeout=120s
+  op demote timeout=90s op notify timeout=90s
+  op monitor interval=29s timeout=60s role=Promoted
+  op monitor interval=31s timeout=60s role=Unpromoted
+clone ${v.clone} ${v.drbd} meta promotable=true notify=true
+primitive ${v.fs} ocf:heartbeat:Filesystem params device=${v.device} directory=${v.mount} fstype=ext4
+  op start timeout=60s op stop timeout=60s op monitor interval=30s timeout=60s
+primitive ${v.server} ocf:heartbeat:nfsserver
+  params nfs_shared_infodir=${`${v.mount}/state`} nfs_server_scope=${v.address} nfsv4_only=true
+  op start timeout=120s op stop timeout=120s op monitor interval=30s timeout=60s
+primitive ${v.export} ocf:heartbeat:exportfs
+  params directory=${`${v.mount}/data`} clientspec=${v.clients} fsid=0 options=${v.options}
+  op start timeout=40s op stop timeout=120s op monitor interval=30s
+primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} cidr_netmask=${v.netmask} op monitor interval=20s
+group ${v.group} ${v.fs} ${v.server} ${v.export} ${v.ip} meta resource-stickiness=100
+colocation ${v.group}-with-primary inf: ${v.group} ${v.clone}:Promoted
+order ${v.group}-after-promote Mandatory: ${v.clone}:promote ${v.group}:start` + prefer(v.group, v.node),
+  },
+  "virtual-machines": {
+    title: "Virtual machines",
+    summary: "Each libvirt guest is a resource that moves by live migration and restarts when its hypervisor fails.",
+    prepare: [
+      "Install libvirt, disable libvirt-guests, and let resource-agents-deps.target want libvirtd.service.",
+      "Mount the shared storage on every node, and let root log in to the other nodes with an SSH key.",
+      "Write a libvirt XML file NAME.xml for each guest. Do not define or autostart the guests.",
+      "Declare the capacity of each node: muster node utilization NODE set cpu N, and likewise hv_memory. " +
+        "A guest that fits on no node stays stopped.",
+    ],
+    fields: [
+      ["guests", "ids", "Guests", "vm1 vm2", "Their names, separated by spaces."],
+      ["directory", "text", "Directory of the XML files", "/srv/images"],
+      ["cpu", "number", "Processors per guest", "1"], ["memory", "number", "Memory per guest, in MiB", "64"],
+      ["template", "id", "ID of the resource template", "guest"],
+    ],
+    write: v => crm`
+property placement-strategy=balanced migration-limit=2
+rsc_template ${v.template} ocf:heartbeat:VirtualDomain
+  params hypervisor=qemu:///system migration_transport=ssh
+  autoset_utilization_cpu=false autoset_utilization_host_memory=false
+  autoset_utilization_hv_memory=false
+  op start timeout=120s op stop timeout=180s op monitor interval=30s timeout=60s
+  op migrate_to timeout=300s op migrate_from timeout=60s
+  meta allow-migrate=true resource-stickiness=100` + v.guests.split(/\s+/).map(guest => crm`
+primitive ${guest} @${v.template} params config=${`${v.directory}/${guest}.xml`} utilization cpu=${v.cpu} hv_memory=${v.memory}`).join(""),
+  },
+  "bundles": {
+    title: "Containers as a bundle",
+    summary: "Replicas of an nginx container run behind a virtual IP address. The cluster also monitors the service inside.",
+    prepare: [
+      "Install podman and resource-agents.",
+      "Build an image with nginx, resource-agents and muster-remote, and copy it to every node.",
+      "Create the content directory on every node.",
+    ],
+    fields: [
+      ["bundle", "id", "Service name", "web"], address("192.0.2.10"), NETMASK, NODE,
+      ["image", "text", "Image", "localhost/web"], ["replicas", "number", "Replicas", "3", "At most one runs on each node."],
+      ["content", "text", "Content directory", "/srv/web"], ["port", "number", "Control port", "3122", "Each bundle needs its own."],
+      ["server", "id", "ID of the web server", "nginx"], ["ip", "id", "ID of the address", "ip"],
+    ],
+    write: v => crm`
+primitive ${v.server} ocf:heartbeat:nginx params configfile=/etc/nginx/nginx.conf
+  op monitor interval=10s
+bundle ${v.bundle} podman image=${v.image} replicas=${v.replicas}
+  network control-port=${v.port} port-mapping port=80
+  storage storage-mapping source-dir=${v.content} target-dir=/var/www/html options=ro
+  primitive ${v.server}
+primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} cidr_netmask=${v.netmask}
+  op monitor interval=10s meta resource-stickiness=100
+colocation ${v.ip}-with-${v.bundle} inf: ${v.ip} ${v.bundle}` + prefer(v.ip, v.node),
+  },
+};

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Preview: draws the output of a dry run, and how far the cluster has got with it.
+ *
+ * Invariant: "No resource is interrupted" is shown only for a complete plan. */
+
+import {el} from "./dom.js";
+import {brief, count, sentence, span} from "./format.js";
+import {isHealthy} from "./status.js";
+import {difference, link, pager, stateMark, table} from "./widgets.js";
+
+const KINDS = ["ends", "pauses", "migrates", "begins"]; /* The worst first. */
+const NOTES_MAX = 5;
+
+const duration = ms => ms < 120 * 1000 ? brief(ms) : span(ms);
+const lengthOf = one => (one.end_ms ?? one.begin_ms) - one.begin_ms;
+const timeOf = one => `${one.measured ? "about" : "at most"} ${duration(lengthOf(one))}`;
+const plansOf = answer => [answer?.plan, answer?.next_plan].filter(Boolean);
+
+const servicesOf = answer => [...answer?.services ?? answer?.plan?.services ?? []]
+  .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || lengthOf(b) - lengthOf(a));
+
+function effectOf(one) {
+  return {
+    ends: ["bad", "■", one.promotion ? "no instance stays promoted" : "stops and stays down"],
+    pauses: ["warn", "◐", `${one.promotion ? "no promoted instance" : "down"} for ${timeOf(one)}`],
+    migrates: ["good", "→", `none; live migration takes ${timeOf(one)}`],
+    begins: ["good", "▲", `${one.promotion ? "promoted" : "up"} after ${timeOf(one)}`],
+  }[one.kind];
+}
+
+const placeOf = ({from, to}) => from && to && from !== to ? `${from} → ${to}` : to ?? from;
+
+/* The actions that matter to users, each after those that it waits for. */
+function stepsOf({actions}) {
+  const waiting = actions.map(action => action.after.length);
+  const followers = actions.map(() => []);
+  actions.forEach(action => action.after.forEach(id => followers[id].push(action)));
+  const ordered = actions.filter(action => !action.after.length);
+  for (const action of ordered) ordered.push(...followers[action.id].filter(next => --waiting[next.id] === 0));
+  return ordered.filter(action => !action.routine);
+}
+
+/* Returns [color, sentence]. */
+function verdictOf(answer, services, steps) {
+  if (!answer.plan) return ["warn", "The effect on the cluster is unknown" + (answer.status_hidden ? ": your roles hide its state." : ".")];
+  const [ends, pauses] = KINDS.map(kind => services.filter(one => one.kind === kind));
+  const doubt = answer.partial ? " The preview is incomplete: further resources might be affected." : "";
+  const losses = [
+    ends.length && `${count(ends.length, "resource")} will stop.`,
+    pauses.length && `${count(pauses.length, "resource")} will be interrupted for ${pauses.length > 1 ? "up to " : ""}` +
+      (pauses.length > 1 ? `${duration(lengthOf(pauses[0]))}.` : `${timeOf(pauses[0])}.`),
+  ].filter(Boolean);
+  if (losses.length) return [ends.length ? "bad" : "warn", losses.join(" ") + doubt];
+  if (doubt) return ["warn", `No downtime is known.${doubt}`];
+  if (answer.balance) return ["warn", sentence(answer.balance)];
+  if (steps.some(step => ["reboot", "off"].includes(step.task))) return ["warn", "A node will be fenced. All that runs on it will stop."];
+  return ["good", answer.assumption ? `No resource is interrupted, if ${answer.assumption}.` : "No resource is interrupted."];
+}
+
+/* Returns [color, text] pairs. Standard error repeats the diagnostics, with a prefix. */
+function notesOf({answer, remarks}) {
+  const diagnostics = answer?.diagnostics ?? [];
+  const colors = {error: "bad", warning: "warn", info: "dim"};
+  const warnings = [answer?.alarm, answer?.self_fencing && `self-fencing: ${answer.self_fencing}`,
+                    ...plansOf(answer).flatMap(plan => plan.warnings),
+                    ...remarks.filter(text => !diagnostics.some(one => text.includes(one.text)))];
+  return Object.entries(colors).flatMap(([severity, color]) => [
+    ...severity === "warning" ? new Set(warnings.filter(Boolean)) : [],
+    ...diagnostics.filter(one => one.severity === severity).map(one => one.text),
+  ].map(text => [color, text]));
+}
+
+function tasksOf(steps) {
+  const counts = new Map();
+  steps.forEach(({task}) => counts.set(task, (counts.get(task) ?? 0) + 1));
+  return [...counts].map(([task, number]) => `${number} ${task}`).join(", ");
+}
+
+const fold = (key, summary, content) => el("details", {key}, el("summary", null, summary), el("div", {class: "stack"}, content));
+const section = (title, ...content) => el("section", {class: "change-section"}, el("h3", null, title), content);
+const drawNotes = notes => el("ul", {class: "list"}, notes.map(([color, text]) => el("li", {class: color}, sentence(text))));
+
+const drawSteps = steps => el("ol", {class: "change-steps"}, steps.map(step =>
+  el("li", null, [step.task, step.resource, step.resource && step.node && "on", step.node].filter(Boolean).join(" "),
+    step.cause && el("span", {class: "dim"}, `: ${step.cause}`))));
+
+const drawServices = services => table("Downtime", ["Resource", "Expected downtime", "Node"], services.map(one =>
+  ({cells: [one.service, el("span", {title: one.text}, stateMark(effectOf(one))), placeOf(one)]})));
+
+/* Returns a function that draws 'preview', the result of a dry run. */
+export function previewOf(preview) {
+  const answer = preview.answer ?? {};
+  const services = servicesOf(answer);
+  const steps = plansOf(answer).flatMap(stepsOf);
+  const stopped = plansOf(answer).at(-1)?.stopped ?? [];
+  const notes = notesOf(preview);
+  const [color, verdict] = verdictOf(answer, services, steps);
+  /* What the cluster takes back by itself is a means, not the change. */
+  const lines = `${answer.reverts ? "" : answer.difference ?? ""}${answer.state ?? ""}`.split("\n").filter(Boolean);
+  const [pageNotes, pageServices, pageLines, pageSteps, pageStopped] = [20, 8, 100, 20, 20].map(size => pager(size));
+  return ({hasVerdict}) => [
+    hasVerdict && el("p", {class: `change-verdict ${color}`}, verdict),
+    notes.length > 0 && drawNotes(notes.slice(0, NOTES_MAX)),
+    notes.length > NOTES_MAX && fold("notes", count(notes.length - NOTES_MAX, "more message"), pageNotes(notes.slice(NOTES_MAX), drawNotes)),
+    services.length > 0 && el("div", {class: "change-section"}, pageServices(services, drawServices),
+      services.some(one => !one.measured) &&
+        el("p", {class: "dim help"}, "“At most” assumes the timeout of an operation that has not been measured yet.")),
+    lines.length > 0 && section("Difference", pageLines(lines, shown => difference(shown.join("\n")))),
+    steps.length > 0 && fold("steps", `${count(steps.length, "action")}: ${tasksOf(steps)}`, pageSteps(steps, drawSteps)),
+    stopped.length > 0 && fold("stopped", `${count(stopped.length, "resource")} will not be running afterwards`,
+      pageStopped(stopped, shown => el("ul", {class: "change-steps"}, shown.map(one =>
+        el("li", null, one.resource, el("span", {class: "dim"}, `: ${one.reason}`)))))),
+  ];
+}
+
+/* The instances of a clone can change their numbers. */
+const primitiveOf = id => id.replace(/:\d+$/, "");
+
+/* Returns the problem of a service that is not yet as planned, or null. */
+function shortfallOf(service, instances) {
+  const isOn = (one, node) => one.nodes.includes(node) && (!service.promotion || one.role === "Promoted");
+  if (service.kind === "ends") return instances.some(one => isOn(one, service.from)) ? `still on ${service.from}` : null;
+  if (instances.some(one => isOn(one, service.to) && isHealthy(one))) return null;
+  const places = instances.flatMap(one => one.nodes);
+  return instances.find(one => one.reason)?.reason ??
+    `not ${service.promotion ? "promoted" : "running"} on ${service.to}${places.length === 1 && places[0] !== service.to ? `, but on ${places[0]}` : ""}`;
+}
+
+/* Returns a function that compares a status with the plan of 'preview'; null means unknown. */
+export function progressOf(preview) {
+  const services = servicesOf(preview.answer);
+  const page = pager(8);
+  return status => {
+    if (!status) return el("p", {class: "change-verdict warn"}, "The state of the cluster is not known yet.");
+    const instances = new Map(services.map(one => [primitiveOf(one.service), []]));
+    status.resources.forEach(one => instances.get(primitiveOf(one.id))?.push(one));
+    const open = services.map(one => [one.service, shortfallOf(one, instances.get(primitiveOf(one.service)))])
+      .filter(([, problem]) => problem);
+    const [color, text] = !status.cluster.idle ? ["warn", "The cluster is still carrying out actions …"]
+      : open.length ? ["bad", `The cluster is idle, but ${open.length} of ${count(services.length, "resource")} did not end up as planned.`]
+      : ["good", `The cluster is idle.${services.length ? ` ${count(services.length, "resource")} ended up as planned.` : ""}`];
+    return [
+      el("p", {class: `change-verdict ${color}`}, text),
+      open.length > 0 && page(open, shown => el("ul", {class: "change-steps"}, shown.map(([id, problem]) =>
+        el("li", null, link(id, "resource", primitiveOf(id)), `: ${problem}`)))),
+      status.cluster.idle && status.problems.length > 0 &&
+        el("p", null, `The cluster reports ${count(status.problems.length, "problem")}; see the `, link("overview"), "."),
+    ];
+  };
+}
