@@ -57,9 +57,11 @@ class Jobs(ConsoleTest):
         console = self.console
         self.fill_job(SCRIPT, MARKUP)
         console.choose("Preview")
-        console.apply("Running", "node2")
+        console.wait_text("#plan", "on node2")
+        console.choose("Apply")
+        console.press("Enter", 13, "\r")
+        console.go(f"job/{self.wait_job(MARKUP, state='running', user='anna')['id']}")
         console.wait_text("#output", "<img src=x> ␛␀\ufffd half:")
-        self.assertEqual(self.wait_job(MARKUP, state="running")["user"], "anna")
         self.lab.shell("node2", "touch /run/step1")
         console.wait_text("#output", "half:é\n101")
         console.wait_text("#output", "200")
@@ -74,6 +76,7 @@ class Jobs(ConsoleTest):
         self.lab.shell("node2", "touch /run/step3")
         console.wait_text("#output-state", "End of the output")
         text = console.value(f"{BOX}.textContent")
+        self.assertEqual(len(self.jobs(MARKUP)), 1, "a second Enter submits nothing")
         self.assertLessEqual(len(text), 200000)
         self.assertTrue(text.endswith("200000\nthe end\n"))
         self.assertEqual(text.split()[:-2], [str(line) for line in range(int(text.split()[0]), 200001)])
@@ -160,15 +163,15 @@ class Jobs(ConsoleTest):
         console.wait_text("#jobs", f"{number} report")
 
         console.enter("bert")
-        for path, selector, controls in (("jobs", "#jobs", ["New job"]),
-                                         ("schedules", "#schedules", ["New schedule", "Disable report", "Delete report"])):
+        for path, controls in (("jobs", ["New job"]),
+                               ("schedules", ["New schedule", "Disable report", "Delete report"])):
             console.go(path)
-            console.wait_text(selector, "report")
+            console.wait_text(f"#{path}", "report")
             self.assertEqual([text for text in controls if console.has(text)], [])
         console.enter("anna")
         console.go("schedules")
 
-        for verb, state in (("Disable", "stopped"), ("Enable", "active"), ("Delete", None)):
+        for verb, state in (("Disable", "stopped"), ("Enable", "active"), ("Disable", "stopped"), ("Delete", None)):
             console.choose(f"{verb} report")
             console.apply("report")
             self.lab.wait(lambda state=state: [one["state"] for one in self.answer("schedule", "list")["schedules"]] ==

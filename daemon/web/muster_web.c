@@ -7,6 +7,7 @@
 #include <getopt.h>
 #include <malloc.h>
 #include <signal.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,6 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "daemon/guard/systemd.h"
 #include "daemon/web/open.h"
 #include "daemon/web/server.h"
 #include "daemon/web/session.h"
@@ -164,6 +164,26 @@ login_check(const struct options *options, struct mu_errbuf *err)
     return error;
 }
 
+/* See sd_notify(3); its library would stay in memory for one message. If the message is lost,
+ * systemd reports a timeout. */
+static void
+readiness_notify(void)
+{
+    static const char ready[] = "READY=1";
+    const char *path = getenv("NOTIFY_SOCKET");
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = path && mu_text_format(address.sun_path, sizeof(address.sun_path), "%s", path)
+                 ? socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)
+                 : -1;
+
+    if (fd >= 0) {
+        address.sun_path[0] = path[0] == '@' ? '\0' : '/';
+        (void)sendto(fd, ready, strlen(ready), MSG_NOSIGNAL, (const struct sockaddr *)&address,
+                     (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(path)));
+        (void)close(fd);
+    }
+}
+
 static int
 serve(const struct options *options, struct mu_errbuf *err)
 {
@@ -239,8 +259,7 @@ main(int argc, char **argv)
         (void)fprintf(stderr, "muster-web: %s\n", err.text);
         return 1;
     }
-    (void)mu_guardd_systemd_init();
-    mu_guardd_systemd_ready();
+    readiness_notify();
     (void)sigwait(&ends, &number);
     /* The sessions' processes end with their sockets. */
     return 0;

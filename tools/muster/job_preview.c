@@ -166,9 +166,10 @@ requests_validate(struct mu_tool *tool, const json_t *requests)
 
     for (size_t i = 0; i < json_array_size(requests); i++) {
         struct mu_errbuf err = {.text = ""};
+        const json_t *request = json_array_get(requests, i);
         struct mu_job_entry entry;
 
-        if (mu_job_request_read(json_array_get(requests, i), &own, &tool->arena, &entry, &err) < 0) {
+        if (mu_job_request_read(request, &own, &tool->arena, &entry, &err) < 0) {
             return mu_tool_fail(tool, "%s", err.text);
         }
     }

@@ -474,8 +474,9 @@ enable(struct web *web)
     if (!code && !web->is_enabled && step(web, "enable " UNIT)) {
         web->is_enabled = systemctl("enable", UNIT);
         code = web->is_enabled ? MU_TOOL_OK
-                               : mu_tool_fail(web->tool, "the web console runs, but will not start "
-                                                         "at boot; run \"systemctl enable " UNIT "\"");
+                               : mu_tool_fail(web->tool,
+                                              "the web console runs, but will not start at boot; "
+                                              "run \"systemctl enable " UNIT "\"");
     }
     if (!code) {
         report_print(web, NULL);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "tools/common/tool.h"
 
 enum {
     DAY_S = 24 * 3600,
@@ -25,6 +26,12 @@ static const char request[] = "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: 
 static const char expected[] = "HTTP/1.1 200";
 
 /* ---- Certificates --------------------------------------------------------------------- */
+
+static time_t
+now_s(void)
+{
+    return (time_t)(mu_tool_now_ms() / 1000);
+}
 
 static int
 name_add(gnutls_x509_crt_t certificate, const char *name)
@@ -46,7 +53,7 @@ static int
 certificate_fill(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t key, const char *const *names)
 {
     unsigned char serial[16] = {0x40}; /* Positive, and without a leading zero. */
-    time_t start = time(NULL) - DAY_S; /* A browser's clock may be behind. */
+    time_t start = now_s() - DAY_S; /* A browser's clock may be behind. */
     int rc = gnutls_rnd(GNUTLS_RND_NONCE, serial + 1, sizeof(serial) - 1);
 
     rc = rc < 0 ? rc : gnutls_x509_crt_set_version(certificate, 3);
@@ -150,8 +157,8 @@ mu_setup_web_tls_check(struct mu_arena *arena, const char *path, const char *key
 
         *ret_found = (struct mu_setup_web_certificate){.fingerprint = fingerprint_of(arena, &der),
                                                        .expires_ms = (int64_t)expires * 1000};
-        problem = expires < time(NULL) ? "it has expired"
-                  : gnutls_x509_crt_get_activation_time(certificate) > time(NULL)
+        problem = expires < now_s() ? "it has expired"
+                  : gnutls_x509_crt_get_activation_time(certificate) > now_s()
                       ? "it is not valid yet"
                       : NULL;
     }

@@ -76,7 +76,7 @@ export const bar = (counts, total) => el("div", {class: "job-bar", "aria-hidden"
 
 /* Draws the answer to a dry run: the jobs whose state would change. */
 export const drawJobsPreview = ({jobs}) => [
-  jobs.length > 0 && table("Jobs after the change", ["Job", "New state", "Node or reason"], jobs.slice(0, PREVIEW_ROWS).map(job => ({
+  jobs.length > 0 && table("Changed jobs", ["Job", "New state", "Node or reason"], jobs.slice(0, PREVIEW_ROWS).map(job => ({
     key: job.id,
     cells: [`${job.name} (${job.user})`, jobMark(job),
             [remarkOf(job), job.parts.all > 1 && el("p", {class: "dim"}, countsText(job.parts))]],

@@ -6,7 +6,9 @@ import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {brief, clock, dateTime, sentence, span} from "../core/format.js";
 import {age} from "../core/state.js";
-import {button, card, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, stateMark, table} from "../core/widgets.js";
+import {
+  button, card, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, stateMark, table,
+} from "../core/widgets.js";
 import {MARKS, isFinished, isOwn, isSuccess, jobControls, jobLink, jobMark, poll, remarkOf, resultOf} from "./common.js";
 import {Output} from "./output.js";
 import {drawProgress} from "./progress.js";
@@ -107,8 +109,9 @@ class Selection {
   }
 
   draw(job) {
-    if (!isOwn(job)) return card("Output", el("p", {class: "dim"}, `Only ${job.user === "root" ? "" : `${job.user} and `}root can read ` +
-      "the output of this job, on a node with ", el("code", null, `muster job output ${job.id}`), "."));
+    if (!isOwn(job)) return card("Output", el("p", {class: "dim"},
+      `Only ${job.user === "root" ? "" : `${job.user} and `}root can read the output of this job. On a node, use `,
+      el("code", null, `muster job output ${job.id}`), "."));
     if (job.parts.all === 1) return card("Output", this.drawRun(job));
     const task = this.task ?? job.first_index;
     const interval = isFinished(job) ? FINISHED_POLL_MS : 2 * POLL_MS;

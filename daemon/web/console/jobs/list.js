@@ -14,6 +14,9 @@ const POLL_MS = 2000;
 /* A list of thousands of jobs takes many requests. */
 const LONG_POLL_MS = 10000;
 const LONG_LIST = 1000;
+/* For one click. The first pages of the archive are mostly empty: the table still has their jobs. */
+const ARCHIVE_JOBS = 100;
+const ARCHIVE_PAGES = 30;
 
 const FILTERS = {
   "All jobs": () => true,
@@ -64,10 +67,15 @@ class Archive {
     if (this.isLoading) return;
     this.isLoading = true;
     try {
-      const page = await ask("jobs", {archive: start, schedule: this.schedule});
-      this.jobs.push(...page.jobs);
-      this.next = page.archive;
-      this.error = page.unanswered && new Error(`the list may be incomplete: ${page.unanswered} did not respond`);
+      const wanted = this.jobs.length + ARCHIVE_JOBS;
+      this.error = null;
+      this.next = start;
+      for (let i = 0; i < ARCHIVE_PAGES && this.next > 0 && this.jobs.length < wanted; i++) {
+        const page = await ask("jobs", {archive: this.next, schedule: this.schedule});
+        this.jobs.push(...page.jobs);
+        this.next = page.archive;
+        if (page.unanswered) this.error = new Error(`the list may be incomplete: ${page.unanswered} did not respond`);
+      }
     } catch (error) {
       this.error = error;
     }
@@ -75,9 +83,8 @@ class Archive {
     redraw();
   }
 
-  /* Finished jobs leave the table oldest first. */
-  draw({jobs, archive}) {
-    const start = this.next ?? (archive && (jobs.filter(isFinished).at(100)?.id ?? archive));
+  draw({archive}) {
+    const start = this.next ?? archive;
     return [this.error && failure(this.error), start > 0 && el("div", {class: "row"},
       button("Load older jobs", () => this.load(start), {"aria-disabled": String(this.isLoading)}),
       el("span", {class: "dim"}, "Older jobs are archived; the filter applies to those that are loaded."))];

@@ -35,7 +35,8 @@ function addSchedule(root, values) {
 const fieldOf = error => error.field ?? /\b(when|command|user|timezone|limit)\b/.exec(error.message)?.[1] ??
   (/time zone/.test(error.message) ? "timezone" : /calendar/.test(error.message) ? "when" : null);
 
-const checkName = text => !/^[A-Za-z_][\w.-]*$/.test(text.trim()) && "use letters, digits, '_', '.' and '-', and start with a letter";
+const checkName = text => !/^[A-Za-z_][\w.-]*$/.test(text.trim()) &&
+  "use letters, digits, '_', '.' and '-', and start with a letter";
 
 export default function open() {
   const form = new Form({user: state.me.user});
@@ -71,13 +72,15 @@ export default function open() {
     form.field("name", "Name", {isRequired: true, check: checkName}),
     form.field("command", "Command", {isRequired: true, help: "Run by /bin/sh on one node of the cluster."}),
     el("div", {class: "job-fields"},
-      form.field("when", "When", {isRequired: true, help: "As in a crontab (30 2 * * 1-5) or a systemd timer (Mon..Fri 02:30, daily)."}),
+      form.field("when", "When", {isRequired: true,
+        help: "As in a crontab (30 2 * * 1-5) or a systemd timer (Mon..Fri 02:30, daily)."}),
       form.field("timezone", "Time zone", {placeholder: "that of the node", help: "Such as Europe/Berlin."})),
     drawTimes(),
     el("div", {class: "job-fields"},
       form.field("user", "Run as", {isRequired: true, help: "This user must exist on the nodes."}),
       form.field("limit", "Time limit", {placeholder: "none", help: "Such as 30m or 2h."})));
 
-  return () => [heading("New schedule"), el("section", {class: "card job-form"}, may("new-resource") ? drawForm()
-    : state.permissions && el("p", null, "You may not create schedules. Ask an administrator for write access to the resources."))];
+  return () => [heading("New schedule"), el("section", {class: "card job-form"},
+    may("new-resource") ? drawForm()
+    : state.permissions && el("p", null, "You may not create schedules. Ask for an ACL role that can change resources."))];
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Output: reads and shows the output of one run of a task while it grows.
  *
- * Invariants: each byte is requested once, the page holds a bounded amount of text, and text that
+ * Invariants: no byte is shown twice, the page holds a bounded amount of text, and text that
  * the user has scrolled back to is not discarded. */
 
 import {ask} from "../core/api.js";
@@ -64,7 +64,10 @@ export class Output {
   /* 'hasEnded' was known before the request, so no last line is missed. */
   async read(hasEnded) {
     for (let i = 0; i < CHUNKS_PER_POLL && !this.isComplete && !this.isPaused; i++) {
-      const {facts} = await ask("job-output", {...this.source, offset: this.offset});
+      const {offset} = this;
+      const {facts} = await ask("job-output", {...this.source, offset});
+      /* The user has left this run and returned, and a newer read was faster. */
+      if (offset !== this.offset) break;
       this.isMissing = facts.size < 0;
       this.isBehind = facts.size >= FULL_CHUNK_SIZE;
       if (facts.size > 0) {
@@ -83,14 +86,17 @@ export class Output {
     const isNew = box !== this.box;
     if (!isNew && this.shown === this.text) return;
     const isFollowing = isNew || isAtEnd(box);
-    if (!isNew && box.firstChild && this.text.startsWith(this.shown)) box.firstChild.appendData(this.text.slice(this.shown.length));
-    else box.textContent = this.text;
+    if (!isNew && box.firstChild && this.text.startsWith(this.shown)) {
+      box.firstChild.appendData(this.text.slice(this.shown.length));
+    } else {
+      box.textContent = this.text;
+    }
     Object.assign(this, {box, shown: this.text});
     if (isFollowing) box.scrollTop = box.scrollHeight;
   }
 
   describe(hasEnded) {
-    if (this.isComplete && this.isMissing) return "The node has no output of this run: it did not start, or the output has expired.";
+    if (this.isComplete && this.isMissing) return "The node has no output: the run did not start, or its output has expired.";
     if (this.isComplete) return this.text ? "End of the output." : "The task printed nothing.";
     if (this.isPaused) return "Paused while you read.";
     return hasEnded || this.isBehind ? "Loading …" : "The task is running; new output appears here.";
@@ -102,8 +108,9 @@ export class Output {
     return [
       this.isCut && el("p", {class: "dim"}, "Only the latest output is shown. For all of it, run ",
         el("code", null, `muster job output ${id}.${part}`), "."),
-      this.text !== "" && widget({key: `run${run}`, id: "output", class: "job-output", role: "region", "aria-label": "Output text",
-                                  tabindex: 0, onscroll: redraw}, {mount: () => {}, update: box => this.update(box)}),
+      this.text !== "" && widget({key: `run${run}`, id: "output", class: "job-output", role: "region",
+                                  "aria-label": "Output text", tabindex: 0, onscroll: redraw},
+                                 {mount: () => {}, update: box => this.update(box)}),
       error ? failure(error) : el("div", {class: "row apart job-status"},
         el("p", {class: "dim", id: "output-state"}, this.describe(hasEnded)),
         !this.isFollowing && button("Go to the end", () => {

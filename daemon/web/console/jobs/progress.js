@@ -40,7 +40,8 @@ export function drawProgress(job, pages) {
               el("span", {class: one.failed > 0 && "bad"}, one.failed), one.cancelled, bar(one, most)],
     })));
   return card("Progress",
-    el("p", {id: "progress"}, el("strong", null, `${all - waiting - running} of ${all} tasks finished`), `: ${countsText(job.parts)}`),
+    el("p", {id: "progress"}, el("strong", null, `${all - waiting - running} of ${all} tasks finished`),
+      `: ${countsText(job.parts)}`),
     bar(job.parts, all),
     nodes.length > 0 && el("div", {id: "by-node", class: "stack"}, pages(nodes, drawNodes),
       el("p", {class: "dim help"}, job.ends_omitted > 0

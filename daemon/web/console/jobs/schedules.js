@@ -32,7 +32,8 @@ function controls({name, resource}) {
 const isEnabled = name => state.status.schedules?.find(one => one.name === name)?.enabled ?? true;
 
 const drawLast = ({last}) => last?.job ? [
-  stateMark(MARKS[last.outcome] ?? ["dim", "?", "Unknown"]), el("p", {class: "dim"}, jobLink(last.job), last.ended && `, ${clock(last.ended)}`),
+  stateMark(MARKS[last.outcome] ?? ["dim", "?", "Unknown"]),
+  el("p", {class: "dim"}, jobLink(last.job), last.ended && `, ${clock(last.ended)}`),
 ] : el("span", {class: "dim"}, "None recorded");
 
 const drawSchedules = schedules => table("Schedules", ["Schedule", "When", "State", "Next run", "Last result", "Actions"],
@@ -45,7 +46,8 @@ const drawSchedules = schedules => table("Schedules", ["Schedule", "When", "Stat
     [el("span", {class: "job-narrow dim"}, "Next run: "), one.next ? clock(one.next) : el("span", {class: "dim"}, "None")],
     [el("span", {class: "job-narrow dim"}, "Last result: "), drawLast(one)],
     el("div", {class: "job-actions"},
-      el("a", {class: "button", href: `${pathTo("jobs")}?schedule=${encodeURIComponent(one.name)}`, "aria-label": `Jobs of ${one.name}`}, "Jobs"),
+      el("a", {class: "button", href: `${pathTo("jobs")}?schedule=${encodeURIComponent(one.name)}`,
+               "aria-label": `Jobs of ${one.name}`}, "Jobs"),
       controls(one)),
   ]})));
 
@@ -60,8 +62,9 @@ export default function open() {
       may("new-resource") && "Choose New schedule to create one.");
     return [
       (schedules.length > 10 || form.values.text) && form.field("text", "Filter", {type: "search"}),
-      shown.length > 0 ? pages(shown, drawSchedules) : el("p", {class: "dim"}, "No schedule matches. Change the filter to see more."),
-      el("p", {class: "dim help"}, "Times are in your browser's time zone. Only root can run a schedule at once, on a node with ",
+      shown.length > 0 ? pages(shown, drawSchedules) : el("p", {class: "dim"}, "No schedule matches. Change the filter."),
+      el("p", {class: "dim help"},
+        "Times are in your browser's time zone. Only root can run a schedule at once, on a node with ",
         el("code", null, "muster schedule run NAME"), "."),
     ];
   };

@@ -30,8 +30,11 @@ function requestOf(values, nonce) {
 }
 
 /* An error of the command names the option. */
-const fieldOf = ({message}) => /(?:for |option ")--([a-z]+)/.exec(message)?.[1] ?? /\b(name|queue|need|array|limit)\b/.exec(message)?.[1] ??
-  (/\b(script|command) /.test(message) ? "command" : null);
+const fieldOf = ({message}) => /(?:for |option ")--([a-z]+)/.exec(message)?.[1] ??
+  /\b(name|queue|need|array|limit)\b/.exec(message)?.[1] ?? (/\b(script|command) /.test(message) ? "command" : null);
+
+/* No job has a higher ID, so the answer has only the queues. */
+const fetchQueues = () => ask("jobs", {above: Number.MAX_SAFE_INTEGER});
 
 const choices = (none, names) => [["", none], ...names];
 
@@ -57,9 +60,10 @@ export default function open() {
   };
 
   const drawForm = () => {
-    const queues = query("queues", () => ask("jobs", {above: Number.MAX_SAFE_INTEGER}), {refresh: "revision"}).value?.queues ?? [];
+    const queues = query("queues", fetchQueues, {refresh: "revision"}).value?.queues ?? [];
     return form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "jobs")},
-      form.field("command", "Command or script", {type: "textarea", isRequired: true, check: text => !text.trim() && "this field is required",
+      form.field("command", "Command or script", {type: "textarea", isRequired: true,
+        check: text => !text.trim() && "this field is required",
         help: `Runs as ${state.me.user} in the home directory, with /bin/sh unless the first line is a #! line.`}),
       el("div", {class: "job-fields"},
         form.field("name", "Name", {help: "Shown in the list of jobs."}),
@@ -72,7 +76,8 @@ export default function open() {
         form.field("limit", "Time limit", {placeholder: "none", help: "For each task, such as 30m or 2h."}),
         form.field("retries", "Retries", {placeholder: "0", help: "How often a failed task is retried."}),
         form.field("at", "Start time", {placeholder: "now", help: "2h from now, or 22:00 in the node's time zone."}),
-        form.field("once", "Never start a task twice", {type: "checkbox", help: "If its node fails, the task is lost instead of restarted."}),
+        form.field("once", "Never start a task twice", {type: "checkbox",
+          help: "If its node fails, the task is lost instead of restarted."}),
         form.field("hold", "Hold until released", {type: "checkbox"}))));
   };
 
