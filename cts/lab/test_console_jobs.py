@@ -42,7 +42,7 @@ class Jobs(ConsoleTest):
         return self.jobs(name)[0]
 
     def fill_job(self, command, name):
-        """The account of anna is only on node2."""
+        """The accounts are only on node2."""
         self.console.go("jobs")
         self.console.choose("New job")
         self.console.fill("Command or script", command)
@@ -164,7 +164,7 @@ class Jobs(ConsoleTest):
 
         console.enter("bert")
         for path, controls in (("jobs", ["New job"]),
-                               ("schedules", ["New schedule", "Disable report", "Delete report"])):
+                               ("schedules", ["New schedule", "Disable report"])):
             console.go(path)
             console.wait_text(f"#{path}", "report")
             self.assertEqual([text for text in controls if console.has(text)], [])
@@ -178,19 +178,20 @@ class Jobs(ConsoleTest):
                           [state] * bool(state), f"the schedule is {state}")
 
     def test_user_with_a_role(self):
-        """The effect cannot be previewed, but the user can still submit a job."""
+        # The effect cannot be previewed, but the user can still submit a job.
         self.good("configure", "load", "update", "-", text="""role look read xpath:/cib
-role jobs write xpath:/cib/configuration/constraints
 acl_target muster-web look
-acl_target anna look jobs
+acl_target carl look
 property enable-acl=true
 """)
         self.addCleanup(self.good, "configure", "property", "enable-acl=false")
+        self.lab.shell("node2", "groupadd -rf muster-job; usermod -aG muster-job carl")
+        self.console.enter("carl")
         self.fill_job("echo allowed", "restricted")
         self.console.choose("Preview")
         self.console.apply("the syntax was checked")
         self.console.wait_text("#output", "allowed")
-        self.wait_job("restricted", outcome="ok", user="anna")
+        self.wait_job("restricted", outcome="ok", user="carl")
 
 
 if __name__ == "__main__":

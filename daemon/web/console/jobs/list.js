@@ -112,7 +112,7 @@ export default function open({schedule}) {
           all.length > 0 ? "No job matches. Change the filter to see more."
           : schedule ? "This schedule has no recent job."
           : ["There are no jobs. A job is a command that the cluster runs on a node with spare capacity. ",
-             may("jobs") ? "Choose New job to submit one." : "Members of the group muster can submit jobs."]),
+             may("jobs") ? "Choose New job to submit one." : "To submit jobs, ask to be added to the group muster-job."]),
         archive.draw(answer)),
       answer.queues.length > 0 && card("Queues", queuePages(answer.queues, drawQueues)),
     ];

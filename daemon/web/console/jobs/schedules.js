@@ -24,7 +24,7 @@ function controls({name, resource}) {
   return [
     may("start", resource) &&
       (isEnabled(name) ? control("Disable", {do: "stop", resource}) : control("Enable", {do: "start", resource})),
-    may("resource", resource) && control("Delete", {do: "delete", ids: [resource]}),
+    may("resource", resource) && !isEnabled(name) && control("Delete", {do: "delete", ids: [resource]}),
   ];
 }
 
@@ -64,7 +64,8 @@ export default function open() {
       (schedules.length > 10 || form.values.text) && form.field("text", "Filter", {type: "search"}),
       shown.length > 0 ? pages(shown, drawSchedules) : el("p", {class: "dim"}, "No schedule matches. Change the filter."),
       el("p", {class: "dim help"},
-        "Times are in your browser's time zone. Only root can run a schedule at once, on a node with ",
+        "Times are in your browser's time zone. To delete a schedule, disable it first. ",
+        "Only root can run a schedule at once, on a node with ",
         el("code", null, "muster schedule run NAME"), "."),
     ];
   };

@@ -82,5 +82,5 @@ export default function open() {
   };
 
   return () => [heading("New job"), el("section", {class: "card job-form"}, may("jobs") ? drawForm()
-    : state.permissions && el("p", null, "You may not submit jobs. Ask an administrator to add you to the group muster."))];
+    : state.permissions && el("p", null, "You may not submit jobs. Ask an administrator to add you to the group muster-job."))];
 }
