@@ -152,11 +152,12 @@ class Guides(guide.Runner):
 
     def event_screenshot(self, host, name):
         """Logs in as the tutorial's user; GUIDE_SCREENSHOTS=1 replaces the image."""
-        self.machines[host].wait("muster wait --timeout 5 && curl -s 127.0.0.1:7630", "the page")
+        self.machines[host].wait("muster wait --timeout 5 && curl -sk https://127.0.0.1:7630", "the console")
         inside = ["nsenter", "-t", str(self.machines[host].init), "-n"]
-        with Browser(place=lambda command: ([*inside, *command], os.environ)) as browser:
+        with Browser("--ignore-certificate-errors",
+                     place=lambda command: ([*inside, *command], os.environ)) as browser:
             browser.look(1100, 620, is_dark=False)
-            browser.open("http://127.0.0.1:7630/")
+            browser.open("https://127.0.0.1:7630/")
             browser.log_in("anna", "change-me")
             browser.wait_text("body", "fence-node3")
             if os.environ.get("GUIDE_SCREENSHOTS"):
