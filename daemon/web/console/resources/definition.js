@@ -65,7 +65,7 @@ export function definitionControls(id) {
     linkButton("Edit", "resource", element.id, "edit"),
     mayWrap && isService && button("Group", () => group(current, element)),
     mayWrap && (isService || isGroup) && button("Clone", () => clone(current, element)),
-    mayWrap && (isGroup || isClone(element)) && button(isGroup ? "Ungroup" : "Unclone", () => dissolve(current, element)),
+    mayWrap && (isGroup || isClone(element)) && button(isGroup ? "Ungroup" : "Unclone", () => dissolve(element)),
     button("Delete", () => remove(current, element), {class: "danger"}),
   ];
 }

@@ -32,7 +32,7 @@ function partsOf(form, {root, element, agent, metadata, options}) {
     const {parameters, operations} = primitiveParts(form, {element, agent, metadata, options});
     parts.push(...parameters, operations);
   }
-  return [...parts, metaPart(form, element, options)];
+  return [...parts, metaPart(form, {root, element, options})];
 }
 
 export default ({id}) => {

@@ -29,11 +29,11 @@ function parentFor(root, {id, mode, group}) {
 }
 
 /* Returns a function that draws the form for one agent. */
-function agentForm(form, {agent, metadata, options, onBack}) {
+function agentForm(form, {root: first, agent, metadata, options, onBack}) {
   const isDevice = isFenceAgent(agent);
   const {parameters, operations} = primitiveParts(form, {element: null, agent, metadata, options});
   const description = descriptionPart(form, null);
-  const sections = [...parameters, operations, metaPart(form, null, options)];
+  const sections = [...parameters, operations, metaPart(form, {root: first, element: null, options})];
   const parts = [description, ...sections];
   const advise = () => operations.advise(advisedOperations(agent, metadata, form.values.mode === "promotable"));
   const onSubmit = async ({id}) => {
@@ -74,7 +74,7 @@ export function creation(isDevice) {
     const queries = [configuration(), optionTable()];
     if (!agent) return drawChooser();
     return allLoaded([...queries, agentMetadata(agent)], ({root}, options, metadata) =>
-      (drawForm ??= agentForm(form, {agent, metadata, options, onBack: () => choose(null)}))(root));
+      (drawForm ??= agentForm(form, {root, agent, metadata, options, onBack: () => choose(null)}))(root));
   };
   return () => el("div", {class: "stack resource-form"}, heading(isDevice ? "Add fence device" : "Add resource"),
     may("new-resource") ? drawBody() : state.permissions && notPermitted("add resources"));

@@ -6,7 +6,7 @@ import {failure} from "../core/widgets.js";
 import {isFenceAgent} from "./metadata.js";
 import {Operations} from "./operations.js";
 import {Settings} from "./settings.js";
-import {isClone, setAttribute} from "./xml.js";
+import {isClone, readPairs, sectionOf, setAttribute} from "./xml.js";
 
 const FIRST_COUNT = 4;
 const TARGETS_FIRST = ["pcmk_host_map", "pcmk_host_list", "pcmk_delay_base", "pcmk_delay_max"];
@@ -23,11 +23,21 @@ export function descriptionPart(form, element) {
           write: target => changes().forEach(({value}) => setAttribute(target, "description", value))};
 }
 
-export function metaPart(form, element, options) {
+/* The meta attributes that apply unless 'element' sets them: of its containers, then rsc_defaults. */
+function inheritedBy(element, root) {
+  const owners = [];
+  for (let one = element?.parentElement; one && one.tagName !== "resources"; one = one.parentElement) owners.unshift(one);
+  return new Map([sectionOf(root, "rsc_defaults"), ...owners].flatMap(owner => [...readPairs(owner, "meta_attributes")]));
+}
+
+export function metaPart(form, {root, element, options}) {
+  const inherited = inheritedBy(element, root);
   const isForClone = Boolean(element) && isClone(element);
   return titled("Meta attributes", new Settings(form, {
     owner: element, tag: "meta_attributes", noun: "meta attribute", isOpen: true,
-    settings: options("resource").filter(one => isForClone || !one.isForClones), isFirst: one => one.isForClones,
+    settings: options("resource").filter(one => isForClone || !one.isForClones)
+      .map(one => ({...one, default: inherited.get(one.name) ?? one.default})),
+    isFirst: one => one.isForClones,
   }));
 }
 
@@ -38,10 +48,12 @@ export function primitiveParts(form, {element, agent, metadata, options}) {
   const targets = isDevice ? options("device") : [];
   const isFirst = (one, i) => !one.isDeprecated && !one.isAutomatic &&
     (isDevice && metadata.parameters.length > 2 * FIRST_COUNT ? LOGIN.includes(one.name) : i < FIRST_COUNT);
+  const loginRank = ({name}) => isDevice && LOGIN.includes(name) ? LOGIN.indexOf(name) : LOGIN.length;
+  const own = metadata.parameters.filter(one => !targets.some(({name}) => name === one.name));
   const parameters = [
     titled("Parameters", new Settings(form, {
       ...common, noun: "parameter", except: targets, isFirst,
-      settings: metadata.parameters.filter(one => !targets.some(({name}) => name === one.name))})),
+      settings: own.sort((a, b) => loginRank(a) - loginRank(b))})),
     titled("Nodes to fence", new Settings(form, {
       ...common, owner: isDevice ? element : null, noun: "fencing option", settings: targets, isClosed: true,
       isFirst: one => TARGETS_FIRST.includes(one.name)})),

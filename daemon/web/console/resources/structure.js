@@ -47,10 +47,10 @@ export function clone(current, element) {
 }
 
 /* Removes a group or clone, and keeps what it contains. */
-export async function dissolve({revision}, element) {
+export async function dissolve(element) {
   const title = `${isClone(element) ? "Unclone" : "Ungroup"} ${element.id}`;
   const [first] = membersOf(element);
-  if (await propose(title, {do: "delete", ids: [element.id], revision}, {message: title})) {
+  if (await propose(title, {do: "delete", ids: [element.id]}, {message: title})) {
     go(...first ? ["resource", first.id] : ["resources"]);
   }
 }
