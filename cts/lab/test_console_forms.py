@@ -66,8 +66,8 @@ class Forms(ConsoleTest):
         self.console.choose("Preview")
         self.console.wait_text(".field:has([aria-invalid]) .bad", problem)
         self.console.wait("document.activeElement.matches('[aria-invalid]')")
-        self.assertEqual(self.console.value("(one => [one.labels[0].firstChild.data, one.value])(document.activeElement)"),
-                         [label, value])
+        marked = self.console.value("(one => [one.labels[0].firstChild.data, one.value])(document.activeElement)")
+        self.assertEqual(marked, [label, value])
 
     def test_1_fence_devices(self):
         console = self.console
@@ -208,7 +208,8 @@ class Forms(ConsoleTest):
             self.assertIn(text, self.configuration())
         self.assertNotIn("fencing-timeout", self.configuration())
         rows = json.loads(self.good("configure", "describe", "device", "--format", "json"))["options"]
-        self.assertIn(("pcmk_off_timeout", "duration", "60s"), [(one["name"], one["type"], one["default"]) for one in rows])
+        self.assertIn(("pcmk_off_timeout", "duration", "60s"),
+                      [(one["name"], one["type"], one["default"]) for one in rows])
 
     def test_5_viewer(self):
         console = self.console

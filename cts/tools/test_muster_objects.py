@@ -37,6 +37,23 @@ class Objects(OnFile):
         for name in ("one", "two"):
             self.assertIn("target-role=Stopped", self.show(name))
 
+    def test_options_are_described(self):
+        self.assertIn("cluster fencing-action (reboot|off|poweroff, default reboot): ",
+                      self.good("configure", "describe"))
+        text = self.good("configure", "describe", "device")
+        self.assertIn("device pcmk_off_timeout (duration, default 60s): ", text)
+        self.assertNotIn("fencing-action", text)
+
+    def test_fence_devices_are_listed_with_their_targets(self):
+        self.assertEqual(self.good("fence", "devices"), "No fence device is configured.\n")
+        self.good("configure", "node", "n7")
+        for name, *more in (("any",), ("mapped", "params", "pcmk_host_map=n7:1"),
+                            ("off", "params", "pcmk_host_list=n8", "meta", "target-role=Stopped")):
+            self.good("--force", "configure", "primitive", name, "stonith:fence_dummy", *more)
+        self.assertEqual(self.good("fence", "devices").splitlines(), [
+            "any (fence_dummy): the nodes that the device reports", "mapped (fence_dummy): n7",
+            "off (fence_dummy, disabled): no node"])
+
     def test_a_program_changes_objects(self):
         self.good("configure", "filter", "sed s/192.0.2.1/192.0.2.7/", "one")
         self.assertIn("192.0.2.7", self.show("one"))

@@ -16,11 +16,14 @@ const KINDS = {primitive: "Resource", group: "Group", clone: "Clone", master: "C
 
 function drawIntroduction(element, agent, metadata) {
   const template = element.getAttribute("template");
-  if (element.tagName === "bundle") return el("p", null, "To change the container, network or storage, use the ", link("text editor", "editor"), ".");
+  if (element.tagName === "bundle") {
+    return el("p", null, "To change the container, network or storage, use the ", link("text editor", "editor"), ".");
+  }
   if (element.tagName !== "primitive") {
     return el("p", {class: "row"}, membersOf(element).map(({id}) => link(`Edit ${id}`, "resource", id, "edit")));
   }
-  return [drawAgent(agent, metadata), template && el("p", null, `Values that are not set here come from the template "${template}".`)];
+  return [drawAgent(agent, metadata), template &&
+    el("p", null, `Values that are not set here come from the template "${template}".`)];
 }
 
 function partsOf(form, {root, element, agent, metadata, options}) {
@@ -45,12 +48,14 @@ export default ({id}) => {
   const drawForm = ({root}, options) => {
     const element = findResource(root, id);
     if (!element) {
-      return el("p", {class: "card"}, `Resource "${id}" is not in the configuration. See the `, link("list of resources", "resources"), ".");
+      return el("p", {class: "card"}, `Resource "${id}" is not in the configuration. See the `,
+        link("list of resources", "resources"), ".");
     }
     const agent = element.tagName === "primitive" ? agentOf(element) : "";
     return allLoaded([agentMetadata(agent)], metadata =>
       drawEditor(root, form => partsOf(form, {root, element, agent, metadata, options})));
   };
   return () => el("div", {class: "stack resource-form"}, heading(`Edit ${id}`, linkButton("Cancel", "resource", id)),
-    may("resource", id) ? allLoaded([configuration(), optionTable()], drawForm) : state.permissions && notPermitted(`change resource "${id}"`));
+    may("resource", id) ? allLoaded([configuration(), optionTable()], drawForm) : state.permissions &&
+      notPermitted(`change resource "${id}"`));
 };

@@ -69,7 +69,9 @@ export function editor({title, subject, select, write, onDone}) {
     if (!hasChanges()) return form.reject("you have changed nothing, so there is nothing to apply");
     phase = "proposing";
     const result = await proposeEdit(title, form, parts, root => {
-      if (serialize(select(root)) !== text) throw new Error(`${conflict}; nothing was applied; reload the form and repeat your change`);
+      if (serialize(select(root)) !== text) {
+        throw new Error(`${conflict}; nothing was applied; reload the form and repeat your change`);
+      }
       write(root, parts);
     });
     phase = result ? "applied" : "editing";

@@ -33,7 +33,8 @@ function verdictOf(rows, device) {
 
 const drawRows = rows => table("Test results", ["Node", "Device", "Checked from", "Result"], rows.map(row => ({cells: [
   row.node, row.device, row.by,
-  stateMark(row.fault ? ["bad", "✗", sentence(row.fault)] : ["good", "✓", row.lease ? "Armed" : `Responds; power is ${row.state}`]),
+  stateMark(row.fault ? ["bad", "✗", sentence(row.fault)]
+    : ["good", "✓", row.lease ? "Armed" : `Responds; power is ${row.state}`]),
 ]})));
 
 /* Tests one device, or all if 'device' is null. */

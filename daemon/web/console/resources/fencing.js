@@ -7,7 +7,8 @@ import {el} from "../core/dom.js";
 import {brief, briefly, dateTime, sentence} from "../core/format.js";
 import {query, state} from "../core/state.js";
 import {isFenceDevice, noteOf, stateOf, tallyOf} from "../core/status.js";
-import {button, card, failure, heading, link, linkButton, nodeLink, pager, pathTo, resourceLink, stateMark, table} from "../core/widgets.js";
+import {button, card, failure, heading, link, linkButton, nodeLink, pager, pathTo, resourceLink, stateMark,
+        table} from "../core/widgets.js";
 import {testFencing} from "./fence-test.js";
 
 const RECENT_COUNT = 10;
@@ -19,7 +20,8 @@ function drawWarnings({fencing_enabled: isEnabled, faults = []}) {
     if (cause) byCause.set(cause, [...byCause.get(cause) ?? [], node]);
   }
   return [
-    isEnabled === false && el("p", {class: "card warn"}, "Fencing is disabled. A node that stops responding is assumed to be off, " +
+    isEnabled === false && el("p", {class: "card warn"},
+      "Fencing is disabled. A node that stops responding is assumed to be off, " +
       "so a resource might run twice and damage its data. Set fencing-enabled in the ", link("options", "options"), "."),
     byCause.size > 0 && el("ul", {class: "card list bad"},
       [...byCause].slice(0, RECENT_COUNT).map(([cause, nodes]) => el("li", null, `${briefly(nodes)} ${cause}`))),
@@ -43,7 +45,8 @@ function deviceRow([id, instances], configured, mayTest) {
     targetsOf(configured?.find(device => device.id === id)),
     el("div", {class: "row"},
       mayTest && button("Test", () => testFencing(id), {"aria-label": `Test ${id}`}),
-      may("resource", id) && el("a", {class: "button", href: pathTo("resource", id, "edit"), "aria-label": `Edit ${id}`}, "Edit")),
+      may("resource", id) &&
+        el("a", {class: "button", href: pathTo("resource", id, "edit"), "aria-label": `Edit ${id}`}, "Edit")),
   ]};
 }
 
@@ -57,7 +60,8 @@ const drawAdvice = isSelfFencing => [
 
 function drawSelfFencing(leases) {
   if (!leases) {
-    return el("p", null, "Off. With self-fencing, the watchdog of a node that has lost the cluster resets that node, so no fence " +
+    return el("p", null,
+      "Off. With self-fencing, the watchdog of a node that has lost the cluster resets that node, so no fence " +
       "device is needed. Each node needs a watchdog, and two nodes also need a witness or a shared disk: see muster-fence(8). " +
       "Then set self-fencing in the ", link("options", "options"), ".");
   }
@@ -94,7 +98,8 @@ export default () => {
         may("new-resource") && linkButton("Add fence device", "new-fence-device")),
       drawWarnings(cluster),
       card("Fence devices", configured.error && failure(configured.error), !devices.size ? drawAdvice(cluster.self_fencing)
-        : page([...devices], shown => table("Fence devices", ["Device", "State", "Can fence", el("span", {class: "unseen"}, "Actions")],
+        : page([...devices], shown => table("Fence devices",
+          ["Device", "State", "Can fence", el("span", {class: "unseen"}, "Actions")],
           shown.map(device => deviceRow(device, configured.value?.devices, mayTest))))),
       card("Self-fencing", drawSelfFencing(cluster.self_fencing)),
       fencing.length > 0 && card("Recent fencing", drawRecent(fencing)),

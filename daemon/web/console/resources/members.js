@@ -26,7 +26,7 @@ export class Members {
     for (const id of this.ids) {
       const member = findResource(root, id);
       if (!member || !(isTopLevel(member) || member.parentElement === group)) {
-        throw new Error(`cannot add resource "${id}": it was deleted, grouped or cloned in the meantime; remove it from the list`);
+        throw new Error(`cannot add resource "${id}": it was deleted, grouped or cloned meanwhile; remove it from the list`);
       }
       group.append(member);
     }

@@ -53,7 +53,8 @@ function agentForm(form, {root: first, agent, metadata, options, onBack}) {
         el("div", {class: "settings"}, nameField(form, root), description.draw(),
           !isDevice && form.field("mode", "Runs", {choices: modes, onChange: advise}),
           !isDevice && !form.values.mode && groups.length > 0 &&
-            form.field("group", "Group", {choices: [["", "none"], ...groups], help: "The resource becomes the group's last member."}))),
+            form.field("group", "Group",
+              {choices: [["", "none"], ...groups], help: "The resource becomes the group's last member."}))),
       drawParts(sections));
   };
 }

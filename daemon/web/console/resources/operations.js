@@ -42,7 +42,8 @@ export class Operations {
 
   /* Replaces the operations of a new resource, except those that the user has edited or added. */
   advise(operations) {
-    const kept = this.rows.filter(row => !row.isAdvised || NAMES.some(name => this.value(row, name) !== (row.initial[name] ?? "")));
+    const kept = this.rows.filter(row => !row.isAdvised ||
+      NAMES.some(name => this.value(row, name) !== (row.initial[name] ?? "")));
     this.rows = [];
     for (const values of operations) {
       const isKept = kept.some(({initial}) => initial.name === values.name && initial.role === values.role);
@@ -95,7 +96,8 @@ export class Operations {
   draw() {
     if (this.isShared) return el("p", null, "The operations are shared with another resource. Edit them there.");
     return [
-      el("p", {class: "dim help"}, "A monitor with an interval detects failures. An action with the interval 0 only sets a timeout."),
+      el("p", {class: "dim help"},
+        "A monitor with an interval detects failures. An action with the interval 0 only sets a timeout."),
       el("div", {class: "resource-operations"}, this.rows.map((row, i) => this.drawRow(row, i))),
       el("div", null, button("Add operation", () => this.form.focus(`${this.add({}).key} name`), {class: "resource-add"})),
     ];

@@ -94,7 +94,8 @@ export class Settings {
       this.form.values[key] = this.form.values[`${this.key} filter`] = "";
       this.form.focus(`${this.key}=${name}`);
     };
-    return el("div", {class: "row resource-adder"}, this.form.field(key, "Name of a custom attribute"), button("Add attribute", add));
+    return el("div", {class: "row resource-adder"}, this.form.field(key, "Name of a custom attribute"),
+      button("Add attribute", add));
   }
 
   drawFold(entries, hasFirst) {

@@ -43,7 +43,8 @@ export function clone(current, element) {
       () => `clone ${form.values.id} ${element.id}${form.values.mode === "promotable" ? " meta promotable=true" : ""}\n`,
       form.field("mode", "Runs", {choices: CLONE_MODES.slice(0, metadata.some(canPromote) ? 2 : 1)}),
       el("p", {class: "dim help"}, "To limit the number of instances, edit the clone afterwards.",
-        form.values.mode === "promotable" && " To detect failures of the promoted instance, add a monitor with the role Promoted."))));
+        form.values.mode === "promotable" &&
+          " To detect failures of the promoted instance, add a monitor with the role Promoted."))));
 }
 
 /* Removes a group or clone, and keeps what it contains. */
