@@ -184,7 +184,6 @@ class Forms(ConsoleTest):
         self.settle()
         console.go("resource/db-clone")
         console.choose("Delete")
-        console.choose("Override")
         console.apply("db")
         self.assertIsNone(self.element("db"))
         self.settle()

@@ -58,11 +58,11 @@ export async function dissolve(element) {
 
 const withContents = element => [element.id, ...membersOf(element).flatMap(withContents)];
 
-/* Deletes a resource with all that it contains. */
+/* Deletes a resource with all that it contains. "force" stops what is running first, as the preview shows. */
 export async function remove({revision}, element) {
   const ids = withContents(element);
   const title = `Delete ${element.id}${ids.length > 1 ? " and its contents" : ""}`;
-  if (await propose(title, {do: "delete", ids, revision}, {message: title})) {
+  if (await propose(title, {do: "delete", ids, force: true, revision}, {message: title})) {
     go(isFenceAgent(agentOf(element)) ? "fencing" : "resources");
   }
 }
