@@ -177,6 +177,28 @@ class Revisions(LabTest):
         self.good("apply", "-", "--if-revision", self.log()[0]["revision"],
                   "--no-wait", text=text)
 
+    def test_every_change_obeys_the_revision_of_its_preview(self):
+        self.define("a")
+        self.settle()
+        changes = [("resource", "restart", "a"), ("resource", "cleanup", "a"), ("node", "drain", "node2"),
+                   ("rollback", "-1", "--yes"), ("configure", "delete", "a", "--force")]
+        revision = self.log()[0]["revision"]
+        for words in changes:
+            preview = json.loads(self.good("--format", "json", "--dry-run", *words))
+            self.assertEqual(preview["revision"], revision, words)
+        self.good("resource", "meta", "a", "set", "priority", "3", "--if-revision", revision)
+        current = self.log()[0]["revision"]
+        for words in changes:
+            self.assertEqual(self.tool(*words, "--if-revision", revision).returncode, 5, words)
+        self.assertEqual(self.tool("status", "--if-revision", current).returncode, 2)
+        # A change between reading and committing: the filter itself makes it.
+        done = self.tool("configure", "filter", "muster configure property batch-limit=9; sed s/=3/=4/", "a",
+                         "--if-revision", current)
+        self.assertEqual(done.returncode, 5, done.stderr)
+        self.assertIn("priority=3", self.good("configure", "show", "a"))
+        # This command commits twice.
+        self.good(*changes[-1], "--if-revision", self.log()[0]["revision"])
+
 
 if __name__ == "__main__":
     run_tests()

@@ -136,7 +136,7 @@ class Options(OnFile):
                 text += source("tools/muster/simulate.c")
             if option["name"] != "--format":
                 self.assertIn(option["name"], re.findall(READ, text), command)
-        self.assertEqual(set(re.findall(READ, "".join(texts))),
+        self.assertEqual(set(re.findall(READ, "".join(texts))) - {option["name"] for option in self.common},
                          {option["name"] for _, option in self.own} - {"--format"})
 
     def outcome(self, command: str, words: list[str], recorder: Recorder) -> list[Any]:
