@@ -192,8 +192,9 @@ class Configuration(ConsoleTest):
         console.choose("Close")
 
     def test_templates_give_the_recipes(self):
-        texts = dict(self.console.evaluate("configuration/recipes.js", """RECIPES && Object.entries(module.RECIPES).map(
-            ([name, {fields, write}]) => [name, write(Object.fromEntries(fields.map(field => [field[0], field[3]])))])"""))
+        texts = dict(self.console.evaluate("configuration/recipes.js", """RECIPES &&
+            Object.entries(module.RECIPES).map(([name, {fields, write}]) =>
+                [name, write(Object.fromEntries(fields.map(one => [one[0], one[3]])))])"""))
         directory = f"{HERE}/../../doc/recipes"
         self.assertEqual(sorted(f"{name}.md" for name in texts), sorted(os.listdir(directory)))
         for name, text in texts.items():
@@ -213,24 +214,18 @@ class Configuration(ConsoleTest):
         console.fill("Virtual IP address", "10.77.0.99")
         console.fill("nginx configuration file", path)
         console.choose("Preview")
-        console.wait_text("form .bad", "already exists")
+        console.wait_text("#page form .bad", "already exists")
         self.check_page("template")
         console.fill("Service name", "shop")
-        console.choose("Open in the editor")
-        console.wait(f"{EDITOR}?.getValue().includes('group shop ip nginx')")
-        console.choose("Discard changes")
-        console.choose("Discard")
-
-        console.go("templates?name=nginx")
-        console.fill("Virtual IP address", "10.77.0.99")
-        console.fill("nginx configuration file", path)
         console.choose("Preview")
-        console.apply("group site ip nginx")
+        console.apply("group shop ip nginx")
         self.assertEqual(self.good("resource", "param", "nginx", "show", "configfile").strip(), path)
 
         # This template sets cluster options, and must keep the others.
         console.wait("location.hash == '#/resources'")
         console.go("templates?name=virtual-machines")
+        console.choose("Open in the editor")
+        console.wait(f"{EDITOR}?.getValue().includes('primitive vm2')")
         console.choose("Preview")
         console.apply("primitive vm2")
         for text in ("maintenance-mode=true", "placement-strategy=balanced"):

@@ -45,7 +45,8 @@ export class CodeField {
     for (const {severity, text, line, column, width} of problems.filter(one => one.line !== null)) {
       const at = Math.min(line, editor.lastLine());
       this.marks.push(editor.addLineWidget(at, el("p", {class: `code-problem ${severity}`}, sentence(text))));
-      if (width) this.marks.push(editor.markText({line: at, ch: column}, {line: at, ch: column + width}, {className: `code-mark ${severity}`}));
+      if (width) this.marks.push(editor.markText({line: at, ch: column}, {line: at, ch: column + width},
+        {className: `code-mark ${severity}`}));
     }
   }
 
@@ -74,7 +75,8 @@ export class CodeField {
   draw(content) {
     const {value: CodeMirror, error} = query("CodeMirror", () => loadLibrary("CodeMirror"), {refresh: "never"});
     if (CodeMirror) {
-      return widget({class: "code", key: "code"}, {mount: element => this.mount(CodeMirror, element), update: () => this.update(content)});
+      return widget({class: "code", key: "code"},
+        {mount: element => this.mount(CodeMirror, element), update: () => this.update(content)});
     }
     return error && el("div", {class: "stack", key: "plain"},
       el("textarea", {class: "code", "aria-label": LABEL, spellcheck: "false", readonly: content.isReadOnly, value: content.text,

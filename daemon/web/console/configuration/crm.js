@@ -55,6 +55,22 @@ export function merge(base, mine, theirs) {
   return {text: `${parts.join("\n")}\n`, conflicts};
 }
 
+/* Adds the statements of 'addition' to 'text'. Options, whose values must not contain spaces, go
+ * into the existing "property" statement, because a second one would replace it. */
+export function append(text, addition) {
+  const statements = statementsOf(text);
+  const options = statements.find(one => one.key === "cib-bootstrap-options");
+  for (const one of statementsOf(addition)) {
+    const [keyword, ...pairs] = one.text.split(/\s+/);
+    if (keyword !== "property" || !options) statements.push(one);
+    else pairs.forEach(pair => {
+      const old = new RegExp(`(?<=\\s)${pair.split("=")[0]}=\\S+`);
+      options.text = old.test(options.text) ? options.text.replace(old, pair) : `${options.text} \\\n\t${pair}`;
+    });
+  }
+  return `${statements.map(one => one.text).join("\n")}\n`;
+}
+
 /* The mode for CodeMirror. */
 export const mode = () => ({
   startState: () => ({words: 0, isContinued: false}),

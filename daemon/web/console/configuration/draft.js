@@ -8,7 +8,7 @@ import {may} from "../core/access.js";
 import {read} from "../core/api.js";
 import {briefly} from "../core/format.js";
 import {state} from "../core/state.js";
-import {merge, statementsOf} from "./crm.js";
+import {append, merge, statementsOf} from "./crm.js";
 
 const drafts = new Map();
 
@@ -38,7 +38,8 @@ export function actionOf({text, base}) {
   const old = new Map(statementsOf(base).map(one => [one.key, one]));
   const changed = statementsOf(text).map(one => {
     const isSame = old.get(one.key)?.text === one.text;
-    old.delete(one.key);
+    /* An update cannot remove an option from a set. */
+    if (isSame || !/^\s*(property|rsc_defaults|op_defaults)\s/m.test(one.text)) old.delete(one.key);
     return isSame ? one.text.replace(/.+/g, "") : one.text;
   });
   const hasDeletion = [...old.values()].some(one => one.id);
@@ -59,7 +60,7 @@ export const applyDraft = draft => async () => {
 export async function appendToDraft(text) {
   const draft = currentDraft();
   if (!isEdited(draft)) rebase(draft, await fetchText());
-  draft.text = draft.text.replace(/([^\n])$/, "$1\n") + text;
+  draft.text = append(draft.text, text);
 }
 
 addEventListener("beforeunload", event => [...drafts.values()].some(isEdited) && event.preventDefault());

@@ -112,8 +112,9 @@ class Editor {
       : error ? ["warn", `Cannot check the text: ${error.message}`] : summaryOf(problems);
     return [
       el("p", {id: "check", role: "status", class: color}, summary),
-      this.page(problems, shown => el("ul", {id: "problems", class: "list"}, shown.map(one => el("li", null,
-        one.line !== null && [button(`Line ${one.line + 1}`, () => this.field.goTo(one.line, one.column), {class: "code-jump"}), " "],
+      this.page(problems, shown => el("ul", {class: "list"}, shown.map(one => el("li", null,
+        one.line !== null && [button(`Line ${one.line + 1}`,
+          () => this.field.goTo(one.line, one.column), {class: "code-jump"}), " "],
         el("span", {class: one.severity === "error" ? "bad" : "warn"}, `${sentence(one.severity)}: `), one.text)))),
     ];
   }
@@ -135,10 +136,11 @@ class Editor {
         el("section", {id: "meanwhile", class: "card stack"},
           el("h2", null, "The configuration was changed while you were editing"), drawChangesSince(draft.revision),
           el("div", {class: "row"}, button("Merge into my text", () => rebase(draft, latest)))),
-      el("div", {key: "field"}, this.field.draw({text: draft.text, problems: hasEdits ? this.checked.problems : NO_PROBLEMS, isReadOnly: !isWritable})),
+      el("div", {key: "field"}, this.field.draw({text: draft.text,
+        problems: hasEdits ? this.checked.problems : NO_PROBLEMS, isReadOnly: !isWritable})),
       el("div", {key: "problems", class: "stack code-problems"}, hasEdits ? this.drawProblems() : el("p", {class: "dim"},
         "This is ", link(`revision ${draft.revision}`, "revision", draft.revision), ". ",
-        isWritable ? "The text is checked as you type; nothing changes until you apply its preview. See muster-crm(7) for the language."
+        isWritable ? "The text is checked as you type; nothing changes until you apply its preview. See muster-crm(7)."
                    : "You have read-only access; to edit the text, ask an administrator for write access.")),
       state.permissions && !may("read-all") &&
         el("p", {class: "dim"}, "Your roles hide a part of the configuration. Your changes leave that part as it is."),

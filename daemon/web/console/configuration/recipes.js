@@ -110,11 +110,14 @@ order ${v.prefix}-after-demote Optional: ${v.clone}:demote ${v.ip}:stop symmetri
     fields: [
       ["group", "id", "Service name", "nfs"], address("192.0.2.12"), NETMASK, NODE,
       ["clients", "example", "Clients", "192.0.2.0/24", "The network that may mount the export."],
-      ["options", "text", "Export options", "rw,sync,no_root_squash", "Remove no_root_squash unless root on the clients needs full access."],
+      ["options", "text", "Export options", "rw,sync,no_root_squash",
+        "Remove no_root_squash unless root on the clients needs full access."],
       ["resource", "text", "DRBD resource", "nfs"], ["device", "text", "DRBD device", "/dev/drbd0"],
       ["mount", "text", "Mount point", "/srv/nfs", "Its subdirectory data is exported."],
-      ["drbd", "id", "ID of DRBD", "drbd"], ["clone", "id", "ID of the DRBD clone", "mirror"], ["fs", "id", "ID of the file system", "fs"],
-      ["server", "id", "ID of the NFS server", "server"], ["export", "id", "ID of the export", "export"], ["ip", "id", "ID of the address", "nfs-ip"],
+      ["drbd", "id", "ID of DRBD", "drbd"], ["clone", "id", "ID of the DRBD clone", "mirror"],
+      ["fs", "id", "ID of the file system", "fs"],
+      ["server", "id", "ID of the NFS server", "server"], ["export", "id", "ID of the export", "export"],
+      ["ip", "id", "ID of the address", "nfs-ip"],
     ],
     write: v => crm`
 primitive ${v.drbd} ocf:linbit:drbd params drbd_resource=${v.resource}
@@ -161,7 +164,8 @@ rsc_template ${v.template} ocf:heartbeat:VirtualDomain
   op start timeout=120s op stop timeout=180s op monitor interval=30s timeout=60s
   op migrate_to timeout=300s op migrate_from timeout=60s
   meta allow-migrate=true resource-stickiness=100` + v.guests.split(/\s+/).map(guest => crm`
-primitive ${guest} @${v.template} params config=${`${v.directory}/${guest}.xml`} utilization cpu=${v.cpu} hv_memory=${v.memory}`).join(""),
+primitive ${guest} @${v.template} params config=${`${v.directory}/${guest}.xml`}
+  utilization cpu=${v.cpu} hv_memory=${v.memory}`).join(""),
   },
   "bundles": {
     title: "Containers as a bundle",
@@ -174,7 +178,8 @@ primitive ${guest} @${v.template} params config=${`${v.directory}/${guest}.xml`}
     fields: [
       ["bundle", "id", "Service name", "web"], address("192.0.2.10"), NETMASK, NODE,
       ["image", "text", "Image", "localhost/web"], ["replicas", "number", "Replicas", "3", "At most one runs on each node."],
-      ["content", "text", "Content directory", "/srv/web"], ["port", "number", "Control port", "3122", "Each bundle needs its own."],
+      ["content", "text", "Content directory", "/srv/web"],
+      ["port", "number", "Control port", "3122", "Each bundle needs its own."],
       ["server", "id", "ID of the web server", "nginx"], ["ip", "id", "ID of the address", "ip"],
     ],
     write: v => crm`

@@ -14,9 +14,11 @@ const rollBack = ({revision}) => button(`Roll back to ${revision}`, () =>
 {key: revision});
 
 function drawDifference(from, to, page) {
-  if (!may("read-all")) return el("p", {class: "dim"}, "To see the difference, you need a role with read access to the whole cluster.");
+  if (!may("read-all")) return el("p", {class: "dim"},
+    "To see the difference, you need a role with read access to the whole cluster.");
   if (!from) return el("p", {class: "dim"}, "This is the oldest known revision, so there is none to compare it with.");
-  if (!from.kept || !to.kept) return el("p", {class: "dim"}, `The content of revision ${(to.kept ? from : to).revision} is no longer kept.`);
+  if (!from.kept || !to.kept) return el("p", {class: "dim"},
+    `The content of revision ${(to.kept ? from : to).revision} is no longer kept.`);
   return loaded(changesBetween(from.revision, to.revision), objects =>
     objects.length ? page(objects, drawChanges) : el("p", {class: "dim"}, "There is no difference."));
 }
@@ -34,13 +36,15 @@ export default function open({id}) {
       el("div", {class: "card stack", id: "revision"},
         el("p", null, el("strong", null, one.by), ` on ${one.node}, ${dateTime(one.at)}, with ${one.program}`),
         el("p", null, one.message),
-        wasNeverApplied(one) && el("p", {class: "warn"}, "This configuration conflicted with another, and was saved but not applied."),
+        wasNeverApplied(one) && el("p", {class: "warn"},
+          "This configuration conflicted with another, and was saved but not applied."),
         el("div", {class: "row"},
           previous && link(`Older: ${previous.revision}`, "revision", previous.revision),
           at > 0 && link(`Newer: ${all[at - 1].revision}`, "revision", all[at - 1].revision),
           link("All revisions", "revisions"))),
       !wasNeverApplied(one) && card("What this revision changed", drawDifference(previous, one, pageOwn),
-        one === newest && canRestore(previous) && el("div", {class: "row"}, rollBack(previous), el("span", {class: "dim"}, "Undoes this change."))),
+        one === newest && canRestore(previous) && el("div", {class: "row"},
+          rollBack(previous), el("span", {class: "dim"}, "Undoes this change."))),
       one !== newest && card("What a rollback to this revision would change", drawDifference(newest, one, pageSince),
         canRestore(one) && el("div", {class: "row"}, rollBack(one))),
     ];

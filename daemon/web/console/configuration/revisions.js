@@ -23,11 +23,13 @@ export default function open() {
   const page = pager(25);
   const drawList = ({current, revisions: all}) => {
     const words = (form.values.filter ?? "").toLowerCase().split(" ");
-    const found = all.filter(one => words.every(word => `${one.revision} ${one.by} ${one.node} ${one.message}`.toLowerCase().includes(word)));
+    const found = all.filter(one => words.every(word =>
+      `${one.revision} ${one.by} ${one.node} ${one.message}`.toLowerCase().includes(word)));
     if (!all.length) return el("p", null, "Nothing has been configured yet. Start with a ", link("template", "templates"), ".");
     return [
       form.field("filter", "Search", {type: "search", placeholder: "user, node or reason"}),
-      found.length ? page(found, shown => table("Revisions", ["Revision", "When", "Who", "Why", "Changed"], shown.map(one => rowOf(one, current))))
+      found.length ? page(found, shown =>
+        table("Revisions", ["Revision", "When", "Who", "Why", "Changed"], shown.map(one => rowOf(one, current))))
                    : el("p", null, "No revision matches; try fewer words."),
     ];
   };

@@ -68,13 +68,15 @@ function openRecipe(name) {
   const textOf = () => write(Object.fromEntries(Object.entries(form.values).map(([key, value]) => [key, value.trim()])));
   const onRejected = error => form.reject(error.message);
   const onSubmit = async () => {
-    if (await propose(`Add: ${title}`, () => requestFor(textOf()), {message: `added from the template "${title}"`, onRejected})) go("resources");
+    if (await propose(`Add: ${title}`, () => requestFor(textOf()),
+      {message: `added from the template "${title}"`, onRejected})) go("resources");
   };
   const edit = () => form.validate() && appendToDraft(textOf()).then(() => {
     location.hash = `#/editor?id=${encodeURIComponent(statementsOf(textOf()).find(one => isId(one.id)).id)}`;
   }, onRejected);
   const drawForm = ({root}) => form.draw({submit: "Preview", onSubmit, controls: button("Open in the editor", edit)},
-    el("div", {class: "template-fields"}, fields.filter((field, i) => !isDetail(field, i)).map(field => drawField(form, field, root))),
+    el("div", {class: "template-fields"},
+      fields.filter((field, i) => !isDetail(field, i)).map(field => drawField(form, field, root))),
     el("details", null, el("summary", null, "IDs of the parts"),
       el("div", {class: "template-fields"}, fields.filter(isDetail).map(field => drawField(form, field, root)))));
   return () => [
@@ -85,7 +87,8 @@ function openRecipe(name) {
         : el("p", {class: "dim"}, "You may not create resources; ask an administrator for write access.")),
       el("div", {class: "stack"},
         card("Prepare the nodes first", el("ol", {class: "list template-steps"}, prepare.map(step => el("li", null, step))),
-          el("p", {class: "dim help"}, "The cluster needs ", link("fencing", "fencing"), `. The commands are in the manual: recipes/${name}.md.`)),
+          el("p", {class: "dim help"}, "The cluster needs ", link("fencing", "fencing"),
+            `. The commands are in the manual: recipes/${name}.md.`)),
         card("Configuration", el("pre", {id: "template-text", tabindex: 0}, textOf())))),
   ];
 }
@@ -94,7 +97,8 @@ const drawList = () => [
   heading("Templates"),
   el("p", null, "A template adds a complete service, configured as in a recipe of the manual."),
   el("ul", {class: "template-list"}, Object.entries(RECIPES).map(([name, {title, summary}]) =>
-    el("li", {class: "card stack"}, el("h2", null, el("a", {href: `#/templates?name=${name}`}, title)), el("p", {class: "dim"}, summary)))),
+    el("li", {class: "card stack"}, el("h2", null, el("a", {href: `#/templates?name=${name}`}, title)),
+      el("p", {class: "dim"}, summary)))),
 ];
 
 export default ({name}) => Object.hasOwn(RECIPES, name) ? openRecipe(name) : drawList;

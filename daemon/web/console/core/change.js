@@ -67,7 +67,8 @@ class Change {
       const flaw = isStrict && answer.diagnostics?.find(one => one.severity === "error");
       this.revision = this.isJob ? null : this.action.revision ?? answer.revision;
       if (preview.code === CONFLICT) return this.enter("conflict");
-      if (preview.code !== 0 || flaw) throw new CommandError(preview.code ? preview : {...preview, answer: {...answer, error: flaw.text}});
+      if (preview.code !== 0) throw new CommandError(preview);
+      if (flaw) throw new CommandError({...preview, answer: {...answer, error: flaw.text}});
       const isUnchanged = answer.unchanged && !("plan" in answer);
       this.enter(isUnchanged ? "unchanged" : answer.refusals ? "refused" : "ready", {preview, drawPreview: previewOf(preview)});
     } catch (error) {
@@ -152,7 +153,8 @@ class Change {
         conflict: () => [drawChangesSince(this.revision), again],
         failed: () => again,
         unknown: () => [el("p", null, "Before you repeat the change, check the ",
-          this.isJob ? link("jobs", "jobs") : [link("revisions", "revisions"), " and the ", link("events", "events")], "."), again],
+          this.isJob ? link("jobs", "jobs")
+            : [link("revisions", "revisions"), " and the ", link("events", "events")], "."), again],
       }[this.phase]?.(),
     ];
   }

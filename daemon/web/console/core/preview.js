@@ -42,7 +42,8 @@ function stepsOf({actions}) {
 
 /* Returns [color, sentence]. */
 function verdictOf(answer, services, steps) {
-  if (!answer.plan) return ["warn", "The effect on the cluster is unknown" + (answer.status_hidden ? ": your roles hide its state." : ".")];
+  if (!answer.plan) return ["warn",
+    "The effect on the cluster is unknown" + (answer.status_hidden ? ": your roles hide its state." : ".")];
   const [ends, pauses] = KINDS.map(kind => services.filter(one => one.kind === kind));
   const doubt = answer.partial ? " The preview is incomplete: further resources might be affected." : "";
   const losses = [
@@ -53,7 +54,8 @@ function verdictOf(answer, services, steps) {
   if (losses.length) return [ends.length ? "bad" : "warn", losses.join(" ") + doubt];
   if (doubt) return ["warn", `No downtime is known.${doubt}`];
   if (answer.balance) return ["warn", sentence(answer.balance)];
-  if (steps.some(step => ["reboot", "off"].includes(step.task))) return ["warn", "A node will be fenced. All that runs on it will stop."];
+  if (steps.some(step => ["reboot", "off"].includes(step.task))) return ["warn",
+    "A node will be fenced. All that runs on it will stop."];
   return ["good", answer.assumption ? `No resource is interrupted, if ${answer.assumption}.` : "No resource is interrupted."];
 }
 
@@ -101,7 +103,8 @@ export function previewOf(preview) {
   return ({hasVerdict}) => [
     hasVerdict && el("p", {class: `change-verdict ${color}`}, verdict),
     notes.length > 0 && drawNotes(notes.slice(0, NOTES_MAX)),
-    notes.length > NOTES_MAX && fold("notes", count(notes.length - NOTES_MAX, "more message"), pageNotes(notes.slice(NOTES_MAX), drawNotes)),
+    notes.length > NOTES_MAX && fold("notes", count(notes.length - NOTES_MAX, "more message"),
+      pageNotes(notes.slice(NOTES_MAX), drawNotes)),
     services.length > 0 && el("div", {class: "change-section"}, pageServices(services, drawServices),
       services.some(one => !one.measured) &&
         el("p", {class: "dim help"}, "“At most” assumes the timeout of an operation that has not been measured yet.")),
@@ -122,8 +125,9 @@ function shortfallOf(service, instances) {
   if (service.kind === "ends") return instances.some(one => isOn(one, service.from)) ? `still on ${service.from}` : null;
   if (instances.some(one => isOn(one, service.to) && isHealthy(one))) return null;
   const places = instances.flatMap(one => one.nodes);
+  const elsewhere = places.length === 1 && places[0] !== service.to ? `, but on ${places[0]}` : "";
   return instances.find(one => one.reason)?.reason ??
-    `not ${service.promotion ? "promoted" : "running"} on ${service.to}${places.length === 1 && places[0] !== service.to ? `, but on ${places[0]}` : ""}`;
+    `not ${service.promotion ? "promoted" : "running"} on ${service.to}${elsewhere}`;
 }
 
 /* Returns a function that compares a status with the plan of 'preview'; null means unknown. */
@@ -137,7 +141,8 @@ export function progressOf(preview) {
     const open = services.map(one => [one.service, shortfallOf(one, instances.get(primitiveOf(one.service)))])
       .filter(([, problem]) => problem);
     const [color, text] = !status.cluster.idle ? ["warn", "The cluster is still carrying out actions …"]
-      : open.length ? ["bad", `The cluster is idle, but ${open.length} of ${count(services.length, "resource")} did not end up as planned.`]
+      : open.length ? ["bad",
+        `The cluster is idle, but ${open.length} of ${count(services.length, "resource")} did not end up as planned.`]
       : ["good", `The cluster is idle.${services.length ? ` ${count(services.length, "resource")} ended up as planned.` : ""}`];
     return [
       el("p", {class: `change-verdict ${color}`}, text),
