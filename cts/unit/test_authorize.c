@@ -442,7 +442,7 @@ static const struct {
     {&admin, true, EVERYTHING},
     {&webmaster, false, EVERYTHING},
     {&viewer, false, "read_all "},
-    {&viewer, true, "read_all "},
+    {&viewer, true, "read_all job_preview "}, /* Its role is "all". */
     {&auditor, true, "read_all fence_check "},
     {&webmaster, true, "configuration resource start resource_maintenance "},
     {&operator_user, true, "configuration start move cleanup standby fence "},
