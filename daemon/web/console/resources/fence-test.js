@@ -49,7 +49,8 @@ export function testFencing(device) {
             exposed.length > 0 && el("p", {class: "bad"}, `Cannot be fenced now: ${briefly(exposed)}.`)];
   };
   openDialog(device ? `Test ${device}` : "Test fencing", () => [
-    el("p", {class: "dim"}, "The test asks the devices for the power state of their nodes. It powers nothing off."),
+    el("p", {class: "dim"}, "The test asks the devices for the power state of their nodes. It powers nothing off, " +
+      "so it cannot prove that a device is permitted to do so."),
     el("div", {id: "fence-test", class: "stack", role: "status"}, loaded(test, draw)),
   ]);
   read("fence-check").then(value => { test.value = value; }, error => { test.error = error; }).finally(redraw);
