@@ -50,6 +50,8 @@ class Map(ConsoleTest):
         console = self.console
         if not console.value("!!document.querySelector('#placement')"):
             console.go("map")
+        if console.has("Clear selection"):
+            console.choose("Clear selection")
         console.choose(name)
         console.wait_text("#selection h3", f"If {name} fails")
         console.wait_text("#verdict", verdict)

@@ -12,7 +12,8 @@ import {addButton, removeButton} from "./change.js";
 import {describe} from "./describe.js";
 import {constraintsOf, relationsOf} from "./relations.js";
 
-const TYPES = [["", "All types"], ["location", "Location"], ["order", "Order"], ["colocation", "Colocation"], ["ticket", "Ticket"]];
+const TYPES = [["", "All types"], ["location", "Location"], ["order", "Order"], ["colocation", "Colocation"],
+               ["ticket", "Ticket"]];
 const SUGGESTIONS_MAX = 50;
 
 /* Resolves to a map from IDs to statements. A statement starts in the first column, with its type and ID. */
@@ -55,7 +56,8 @@ export default parameters => {
         found.length < total && button("Show all", () => Object.assign(filter.values, {resource: "", type: ""}))),
       total === 0 && el("p", null, "There are no constraints, so the cluster chooses the nodes and the start order freely. " +
         "A constraint can keep resources together or apart, order them, or tie them to nodes."),
-      isPartial && el("p", {class: "warn"}, "Your ACL role hides a part of the configuration, so there might be more constraints."),
+      isPartial && el("p", {class: "warn"},
+        "Your ACL role hides a part of the configuration, so there might be more constraints."),
       statements.error && failure(statements.error),
       page(found, shown => el("ul", {id: "constraints", class: "map-constraints"},
         shown.map(one => drawRow(one, statements.value, revision)))));

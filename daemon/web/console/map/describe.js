@@ -10,7 +10,8 @@ const COMPARISONS = {eq: "is", ne: "is not", lt: "is less than", gt: "is greater
                      gte: "is at least", defined: "is defined", not_defined: "is not defined"};
 const LOSS_POLICIES = {stop: "stop", demote: "demote", fence: "fence the node", freeze: "keep running, but do not start"};
 
-const listOf = (ids, word) => ids.length > 12 || ids.length < 2 ? briefly(ids) : `${ids.slice(0, -1).join(", ")} ${word} ${ids.at(-1)}`;
+const listOf = (ids, word) =>
+  ids.length > 12 || ids.length < 2 ? briefly(ids) : `${ids.slice(0, -1).join(", ")} ${word} ${ids.at(-1)}`;
 
 const subjectOf = ({ids, qualifier}) => `${qualifier ? `the ${qualifier} instance of ` : ""}${listOf(ids, "and")}`;
 
@@ -47,8 +48,8 @@ function describePlace(subject, score, place) {
 
 function describeLocation({element, sets, score}) {
   const pattern = element.getAttribute("rsc-pattern");
-  const subject = pattern ? subjectOf({ids: [`resources that match /${pattern}/`], qualifier: roleOf(element.getAttribute("role"))})
-                          : sets.map(subjectOf).join(", ");
+  const matched = {ids: [`resources that match /${pattern}/`], qualifier: roleOf(element.getAttribute("role"))};
+  const subject = (pattern ? [matched] : sets).map(subjectOf).join(", ");
   const rules = childrenOf(element, "rule");
   if (!rules.length) return describePlace(subject, score, element.getAttribute("node"));
   return rules.map(rule => {

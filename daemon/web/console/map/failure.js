@@ -67,7 +67,8 @@ function verdictOf(step, services) {
 function drawConditions(step, isNode) {
   const blocked = step.fencing.filter(one => one.obstacle);
   const fenced = step.fencing.filter(one => !one.obstacle).map(one => one.node);
-  const fates = Object.entries(JOB_FATES).map(([fate, words]) => [words, (step.jobs ?? []).filter(job => job.fate === fate)]);
+  const fates = Object.entries(JOB_FATES).map(([fate, words]) =>
+    [words, (step.jobs ?? []).filter(job => job.fate === fate)]);
   return el("ul", {class: "map-conditions"},
     step.unmonitored && el("li", null, "The resource has no monitor operation. Add one; the cluster then reacts as follows."),
     isNode && el("li", null, step.quorate ? "The other nodes keep quorum." : "The remaining nodes have too few votes for quorum."),
@@ -77,7 +78,8 @@ function drawConditions(step, isNode) {
     isNode && state.status.cluster.fencing_enabled === false &&
       el("li", {class: "warn"}, "Fencing is disabled: if the node is only cut off, its resources can run twice."),
     step.resets && el("li", null, `${sentence(step.resets)}.`),
-    fates.map(([words, jobs]) => jobs.length > 0 && el("li", null, `Jobs that ${words}: ${briefly(jobs.map(job => job.name || job.id))}.`)));
+    fates.map(([words, jobs]) => jobs.length > 0 &&
+      el("li", null, `Jobs that ${words}: ${briefly(jobs.map(job => job.name || job.id))}.`)));
 }
 
 function detailOf(one) {
@@ -85,7 +87,7 @@ function detailOf(one) {
     return [one.instances_left > 0 && "No instance is promoted in its place.", one.reason && `${sentence(one.reason)}.`]
       .filter(Boolean).join(" ");
   }
-  if (isDown(one)) return `${count(one.instances_left, "other instance")} ${one.instances_left === 1 ? "keeps" : "keep"} running.`;
+  if (isDown(one)) return `${count(one.instances_left, "other instance")} will be running.`;
   const place = {moves: `from ${one.from}`, starts: null}[one.outcome];
   const text = [place === undefined ? `on ${one.to}` : place, downtimeOf(one)].filter(Boolean).join("; ");
   return text && `${sentence(text)}.`;
@@ -112,8 +114,10 @@ export function drawPrediction({prediction: {error, step, isUnsettled}, scene, c
   const longest = {downtime_ms: Math.max(...timed.map(one => one.downtime_ms)), measured: timed.every(one => one.measured)};
   return el("div", {id: "prediction", class: "stack"},
     el("div", {id: "verdict", class: `map-verdict ${verdict[0]}`, role: "status"}, el("strong", null, stateMark(verdict)),
-      timed.length > 0 && !step.unmonitored && el("p", null, `The longest interruption is ${durationOf(longest)}, plus the time to detect the failure.`)),
-    isUnsettled && el("p", {class: "warn"}, "The cluster is still changing. This prediction starts from the state that it is about to reach."),
+      timed.length > 0 && !step.unmonitored &&
+        el("p", null, `The longest interruption is ${durationOf(longest)}, plus the time to detect the failure.`)),
+    isUnsettled && el("p", {class: "warn"},
+      "The cluster is still changing. This prediction starts from the state that it is about to reach."),
     configuration?.isPartial && el("p", {class: "warn"},
       "Your ACL role hides a part of the configuration, so the cluster might react differently."),
     drawConditions(step, Boolean(failing)),

@@ -62,7 +62,8 @@ function drawVertex(view, id, {x, y, width, height}) {
   return svg("g", {key: id, class: `map-vertex ${effect ? `map-${effect[0]}` : ""}`,
                    transform: `translate(${x - width / 2} ${y - height / 2})`},
     svg("title", null, `${id}${item?.below.length ? `, ${kindOf(item)}` : ""}: ${note}`),
-    svg("rect", {...selector, role: "button", tabindex: 0, onkeydown, "aria-label": id, "aria-description": note, width, height, rx: 8}),
+    svg("rect", {...selector, role: "button", tabindex: 0, onkeydown, "aria-label": id, "aria-description": note,
+                 width, height, rx: 8}),
     svg("text", {x: BOX.padding, y: 19}, svg("tspan", {class: mark[0]}, `${mark[1]} `), shorten(id)),
     svg("text", {x: BOX.padding, y: 36, class: `map-note ${effect?.[0] ?? "dim"}`}, fitted(note)));
 }
@@ -98,7 +99,7 @@ export function dependencies() {
         layout = null; /* The library fails on rare graphs; the rest of the map must stay usable. */
       }
     }
-    if (!layout) return el("p", null, "These constraints cannot be drawn. See the ", link("list of constraints", "constraints"), ".");
+    if (!layout) return el("p", null, "These constraints cannot be drawn. See the ", link("list", "constraints"), ".");
     const {width, height, boxes, paths} = layout;
     return el("div", {id: "graph", class: "map-graph"},
       svg("svg", {viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Dependencies",

@@ -27,9 +27,11 @@ function labelOf({type, isNegative, isOptional, isSerial}, {sources, targets}, [
 }
 
 function edgesOf(constraint, link, {tops, expand}, junction) {
-  const membersOf = set => (set?.ids ?? []).flatMap(expand).map(id => ({top: tops.get(id) ?? id, member: tops.get(id) !== id && id}));
+  const membersOf = set =>
+    (set?.ids ?? []).flatMap(expand).map(id => ({top: tops.get(id) ?? id, member: tops.get(id) !== id && id}));
   const [sources, targets] = [membersOf(link.sources), membersOf(link.targets)];
-  const edge = (from, to, label) => ({from: from.top, to: to.top, label, constraint, isMutual: !link.targets || constraint.isSerial});
+  const edge = (from, to, label) =>
+    ({from: from.top, to: to.top, label, constraint, isMutual: !link.targets || constraint.isSerial});
   const label = (from, to) => labelOf(constraint, link, [from?.member, to?.member]);
   if (!link.targets && sources.length === 2) return [edge(sources[0], sources[1], label())];
   if (link.targets && (sources.length === 1 || targets.length === 1)) {

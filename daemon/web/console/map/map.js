@@ -82,7 +82,7 @@ export default parameters => {
         form.field("search", "Search", {type: "search", placeholder: "Node or resource"})), addButton({})),
       el("div", {class: "map", onkeydown},
         el("div", {class: "stack"},
-          card(["What runs where", view.outcomes.size > 0 && el("span", {class: "map-simulated"}, "with a simulated failure")],
+          card(["What runs where", view.outcomes.size > 0 && el("span", {class: "map-simulated"}, " with a simulated failure")],
             drawPlacement(view), drawLegend()),
           card("Dependencies", loaded(configuration(), ({root}) => drawDependencies(view, relationsOf(root))))),
         drawPanel(view)),

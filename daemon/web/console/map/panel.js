@@ -13,8 +13,9 @@ import {baseOf, kindOf, markOf} from "./scene.js";
 
 const CONSTRAINTS_MAX = 8;
 
-const frame = (view, title, ...children) => el("section", {id: "selection", class: "card stack map-panel", "aria-label": "Selection"},
-  el("div", {class: "row apart"}, el("h2", {tabindex: -1}, title), button("Clear selection", view.clear)), children);
+const frame = (view, title, ...children) =>
+  el("section", {id: "selection", class: "card stack map-panel", "aria-label": "Selection"},
+    el("div", {class: "row apart"}, el("h2", {tabindex: -1}, title), button("Clear selection", view.clear)), children);
 
 function drawConstraints(view, find, resource) {
   const found = view.configuration ? find(relationsOf(view.configuration.root)) : [];
@@ -65,7 +66,7 @@ export function drawPanel(view) {
   if (view.items.length) return drawResource(view, view.items);
   if (node || resource) {
     return frame(view, "Not found", el("p", null,
-      `${node ? "Node" : "Resource"} "${node ?? resource}" does not exist, or you may not see it. Select another one in the map.`));
+      `${node ? "Node" : "Resource"} "${node ?? resource}" does not exist, or you may not see it. Select another one.`));
   }
   return el("section", {class: "card stack map-hint", "aria-label": "Selection"},
     el("h2", null, "What if it fails?"),

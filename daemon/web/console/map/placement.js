@@ -32,12 +32,14 @@ function drawLeaf(view, leaf, host) {
   const effect = outcome && markOfOutcome(outcome);
   return el("div", {key: id, title: noteOf(leaf.one) || null, class: `map-chip ${effect ? `map-${effect[0]}` : ""}`},
     symbol(mark), picker(view, {resource: id}, host ? `${mark[2]} on ${host}` : mark[2]),
-    effect ? el("small", null, stateMark(effect)) : el("small", {class: mark[0] === "bad" ? "bad" : "dim"}, note.filter(Boolean).join(", ")));
+    effect ? el("small", null, stateMark(effect))
+           : el("small", {class: mark[0] === "bad" ? "bad" : "dim"}, note.filter(Boolean).join(", ")));
 }
 
 const drawLeaves = (view, leaves, host) => [...byTop(leaves)].map(([top, own]) => !top.below.length ? drawLeaf(view, top, host)
   : el("div", {class: "map-container", key: top.one.id},
-    el("div", {class: "map-caption"}, picker(view, {resource: top.one.id}, kindOf(top)), el("small", {class: "dim"}, kindOf(top))),
+    el("div", {class: "map-caption"}, picker(view, {resource: top.one.id}, kindOf(top)),
+      el("small", {class: "dim"}, kindOf(top))),
     own.map(leaf => drawLeaf(view, leaf, host))));
 
 /* What the user looks for, and what needs attention, is never among the omitted. */
@@ -60,7 +62,8 @@ function drawContent(view, host) {
     el("div", {class: "map-chips"}, drawLeaves(view, shown.filter(leaf => !isDevice(leaf)), host)),
     all.length === 0 && arrivals.length === 0 && el("p", {class: "dim help"}, "No resources"),
     all.length > shown.length && el("p", {class: "dim help"}, found.length > shown.length
-      ? `${found.length - shown.length} more; search to find one` : `${count(all.length - found.length, "resource")} hidden by the search`),
+      ? `${found.length - shown.length} more; search to find one`
+      : `${count(all.length - found.length, "resource")} hidden by the search`),
     arrivals.length > 0 && el("div", {class: "map-chips"},
       arrivals.slice(0, LEAVES_MAX).map(one => el("p", {class: "map-chip map-arrival"},
         symbol(["", "+"]), el("span", {class: "map-name"}, one.rsc), el("small", null, "would run here"))),
@@ -108,11 +111,11 @@ function drawLarge(view, page) {
   return {
     cards: opened.slice(0, NEIGHBORS_MAX),
     tiles: [
-      page([...found].sort((a, b) => isTroubled(b) - isTroubled(a)), shown => el("div", {class: "map-tiles", role: "group", "aria-label": "All nodes"},
-        shown.map(node => drawTile(view, node, involved)))),
+      page([...found].sort((a, b) => isTroubled(b) - isTroubled(a)), shown =>
+        el("div", {class: "map-tiles", role: "group", "aria-label": "All nodes"}, shown.map(node => drawTile(view, node, involved)))),
       el("p", {class: "dim help"}, !found.length ? "No node or running resource matches the search."
-        : opened.length > NEIGHBORS_MAX ? `The first ${NEIGHBORS_MAX} of ${opened.length} ${view.search ? "matching" : "involved"} nodes are open below.`
-        : `${count(found.length, "node")}, those with problems first. The number counts the resources; select a node to see them.`),
+        : opened.length > NEIGHBORS_MAX ? `${NEIGHBORS_MAX} of ${opened.length} relevant nodes are open below.`
+        : `${count(found.length, "node")}, those with problems first. A tile shows its number of resources.`),
     ],
   };
 }
@@ -124,7 +127,8 @@ export function placement() {
     const {cards, tiles} = view.scene.nodes.length > CARDS_MAX ? drawLarge(view, page) : {cards: view.scene.nodes};
     return [tiles, el("div", {id: "placement", key: "cards", class: "map-nodes"},
       cards.map(node => drawCard(view, node)),
-      view.scene.leaves.has(NOWHERE) && el("div", {class: "map-node map-nowhere", key: " ", role: "group", "aria-label": "Not running"},
-        el("p", {class: "map-head"}, el("strong", null, "Not running")), drawContent(view, NOWHERE)))];
+      view.scene.leaves.has(NOWHERE) &&
+        el("div", {class: "map-node map-nowhere", key: " ", role: "group", "aria-label": "Not running"},
+          el("p", {class: "map-head"}, el("strong", null, "Not running")), drawContent(view, NOWHERE)))];
   };
 }
