@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The map of the web console: its picture, its predictions, and the constraints."""
 
-import json
 import os
 import sys
 

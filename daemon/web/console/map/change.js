@@ -138,7 +138,8 @@ function drawForm(form, dialog, root) {
       : findById(root, text) && `the ID "${text}" already exists; choose another ID`}),
     el("p", {id: "meaning", class: "map-meaning", role: "status"},
       id ? describeDraft(root, values) : "Fill in the fields to see what the constraint means."),
-    may("configuration") && el("p", {class: "dim help"}, "For rules, resource sets and tickets, use the ", link("text editor", "editor"), "."));
+    may("configuration") && el("p", {class: "dim help"},
+      "For rules, resource sets and tickets, use the ", link("text editor", "editor"), "."));
 }
 
 function openForm(given) {

@@ -71,20 +71,21 @@ function drawConditions(step, isNode) {
     [words, (step.jobs ?? []).filter(job => job.fate === fate)]);
   return el("ul", {class: "map-conditions"},
     step.unmonitored && el("li", null, "The resource has no monitor operation. Add one; the cluster then reacts as follows."),
-    isNode && el("li", null, step.quorate ? "The other nodes keep quorum." : "The remaining nodes have too few votes for quorum."),
+    isNode &&
+      el("li", null, step.quorate ? "The other nodes keep quorum." : "The remaining nodes have too few votes for quorum."),
     fenced.length > 0 && el("li", null, `The cluster fences ${briefly(fenced)}.`),
-    blocked.map(one => el("li", null, `${sentence(one.obstacle)}. Recovery waits until the node is fenced; see `,
+    blocked.map(one => el("li", null, `Recovery waits until ${one.node} is fenced, but ${one.obstacle}. See `,
       link("Fencing", "fencing"), ".")),
     isNode && state.status.cluster.fencing_enabled === false &&
       el("li", {class: "warn"}, "Fencing is disabled: if the node is only cut off, its resources can run twice."),
-    step.resets && el("li", null, `${sentence(step.resets)}.`),
+    step.resets && el("li", null, `Self-fencing: ${step.resets}.`),
     fates.map(([words, jobs]) => jobs.length > 0 &&
       el("li", null, `Jobs that ${words}: ${briefly(jobs.map(job => job.name || job.id))}.`)));
 }
 
 function detailOf(one) {
   if (isOutage(one)) {
-    return [one.instances_left > 0 && "No instance is promoted in its place.", one.reason && `${sentence(one.reason)}.`]
+    return [one.instances_left > 0 && "No instance is promoted in its place.", one.reason && `Cause: ${one.reason}.`]
       .filter(Boolean).join(" ");
   }
   if (isDown(one)) return `${count(one.instances_left, "other instance")} will be running.`;

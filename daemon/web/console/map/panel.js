@@ -48,7 +48,8 @@ function drawResource(view, [item, ...others]) {
   const facts = [item.below.length ? kindOf(item) : one.agent, item.top !== item && `in ${kindOf(item.top)} ${item.top.one.id}`];
   return frame(view, `Resource ${view.selection.resource}`,
     el("div", null,
-      !others.length && el("p", null, stateMark(markOf(item)), one.nodes.length > 0 && ` on ${briefly(one.nodes)}`),
+      !others.length && el("p", null, stateMark(markOf(item)),
+        one.nodes.length > 0 && `${one.nodes.length > 1 ? "; active" : ""} on ${briefly(one.nodes)}`),
       el("p", {class: "dim help"}, facts.filter(Boolean).join(", ")),
       noteOf(one) && el("p", {class: "help"}, `${sentence(noteOf(one))}.`)),
     el("div", {class: "row"}, linkButton("Open resource", "resource", constrained), addButton({resource: constrained})),

@@ -30,7 +30,8 @@ function drawLeaf(view, leaf, host) {
   const note = [!["started", "stopped"].includes(mark[2]) && mark[2], leaf.one.blocked && "blocked",
                 leaf.one.managed === false && "unmanaged", host === NOWHERE && leaf.one.target_role === "Stopped" && "disabled"];
   const effect = outcome && markOfOutcome(outcome);
-  return el("div", {key: id, title: noteOf(leaf.one) || null, class: `map-chip ${effect ? `map-${effect[0]}` : ""}`},
+  const tint = effect?.[0] ?? (leaf.one.failed && "bad");
+  return el("div", {key: id, title: noteOf(leaf.one) || null, class: `map-chip ${tint ? `map-${tint}` : ""}`},
     symbol(mark), picker(view, {resource: id}, host ? `${mark[2]} on ${host}` : mark[2]),
     effect ? el("small", null, stateMark(effect))
            : el("small", {class: mark[0] === "bad" ? "bad" : "dim"}, note.filter(Boolean).join(", ")));
@@ -112,7 +113,8 @@ function drawLarge(view, page) {
     cards: opened.slice(0, NEIGHBORS_MAX),
     tiles: [
       page([...found].sort((a, b) => isTroubled(b) - isTroubled(a)), shown =>
-        el("div", {class: "map-tiles", role: "group", "aria-label": "All nodes"}, shown.map(node => drawTile(view, node, involved)))),
+        el("div", {class: "map-tiles", role: "group", "aria-label": "All nodes"},
+          shown.map(node => drawTile(view, node, involved)))),
       el("p", {class: "dim help"}, !found.length ? "No node or running resource matches the search."
         : opened.length > NEIGHBORS_MAX ? `${NEIGHBORS_MAX} of ${opened.length} relevant nodes are open below.`
         : `${count(found.length, "node")}, those with problems first. A tile shows its number of resources.`),
