@@ -30,6 +30,11 @@ IS_AT_END = f"{BOX}.scrollHeight - {BOX}.scrollTop - {BOX}.clientHeight < 8"
 
 
 class Jobs(ConsoleTest):
+    @classmethod
+    def prepare_lab(cls):
+        cls.lab.muster("node1", "configure", "primitive", "power", "stonith:fence_lab")
+        super().prepare_lab()
+
     def answer(self, *words):
         return json.loads(self.good("--format", "json", *words))
 
@@ -137,7 +142,6 @@ class Jobs(ConsoleTest):
 
     def test_schedule(self):
         console = self.console
-        self.good("configure", "primitive", "power", "stonith:fence_lab")
         command = "echo \"<b>$HOME</b>\" 'it'"
         console.go("schedules")
         console.choose("New schedule")
