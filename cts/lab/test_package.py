@@ -156,7 +156,30 @@ class Package(unittest.TestCase):
         unit_fails(f"--page 0.0.0.0:7630 --certificate {WEB_PEM} --key /etc/own.key", "key matches")
         run("systemctl mask --now muster-web-login.socket")
         unit_fails("--page 127.0.0.1:7630", "cannot connect to the login socket")
+        machine.write("etc/default/muster-web", 'OPTIONS="--page 127.0.0.1:7630 --metrics 127.0.0.1:9664"\n')
+        run("systemctl reset-failed muster-web; systemctl restart muster-web")  # Health checks need no login.
+        self.assertIn("muster-web-login.socket is not running", run("! muster cluster web status"))
         run("systemctl unmask muster-web-login.socket && muster cluster web enable")
+
+    def check_web_environment(self, machine):
+        """The command sees the options and the files as systemd does."""
+        run = machine.run
+
+        def metrics():
+            return json.loads(run("muster --format json cluster web enable --dry-run"))["metrics"]
+
+        drop_in = "etc/systemd/system/muster-web.service.d"
+        run(f"mkdir -p /{drop_in}")
+        machine.write(f"{drop_in}/own.conf",
+                      '[Service]\nEnvironment="MY_OPTIONS=a b" C=d "OPTIONS=--metrics 127.0.0.1:9665"\n')
+        run("systemctl daemon-reload")
+        for text, address in (("", "127.0.0.1:9665"), ('OPTIONS=""\n', None),
+                              ('OPTIONS = "--metrics 127.0.0.1:9666"\n', "127.0.0.1:9666")):
+            machine.write("etc/default/muster-web", text)
+            self.assertEqual(metrics(), address, text)
+        run(f"rm -r /{drop_in} && systemctl daemon-reload")
+        run("groupadd keys && usermod -aG keys muster-web && chown root:keys /etc/own.key && chmod 640 /etc/own.key")
+        run("muster cluster web enable --certificate /etc/own.pem --key /etc/own.key")
 
     def test_install_upgrade_and_purge(self):
         machine = Machine()
@@ -197,6 +220,7 @@ class Package(unittest.TestCase):
 
         self.check_web_setup(machine)
         self.check_web_failures(machine)
+        self.check_web_environment(machine)
         run("dpkg --purge muster-web", timeout=300)
         self.assertIn("install the package muster-web", run("! muster cluster web enable 2>&1"))
         run("dpkg --purge muster", timeout=300)

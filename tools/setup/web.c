@@ -35,14 +35,14 @@
 #define DEFAULT_PAGE "0.0.0.0:7630"
 #define RENEW_MS (INT64_C(30) * 24 * 3600 * 1000)
 
-enum { PROGRAM_MS = 20 * 1000, JOURNAL_SIZE_MAX = 2048 };
+enum { PROGRAM_MS = 20 * 1000, JOURNAL_SIZE_MAX = 2048, ENVIRONMENT_SIZE_MAX = 64 * 1024 };
 
 struct web {
     struct mu_tool *tool;
     struct mu_arena *arena;
     struct mu_setup_web_options options;
     struct mu_setup_web_certificate certificate;
-    struct mu_spawn_user account; /* As in the unit. */
+    uid_t uid; /* Of the unit's user. */
     bool is_enabled;
     bool is_active;
     json_t *steps; /* What was done; in a dry run, what would be. */
@@ -74,7 +74,7 @@ step(struct web *web, const char *text)
 static int
 file_write(struct web *web, const char *path, const char *text, bool is_secret)
 {
-    const struct mu_atomic_file_owner owner = {.uid = is_secret ? web->account.uid : 0};
+    const struct mu_atomic_file_owner owner = {.uid = is_secret ? web->uid : 0};
     const struct mu_atomic_file file = {.directory_fd = AT_FDCWD,
                                         .name = path,
                                         .mode = is_secret ? 0400 : 0644,
@@ -298,8 +298,10 @@ static int
 path_check(struct web *web, const char *path)
 {
     static const char *const hidden[] = {"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"};
-    const struct mu_spawn test = {.argv = (const char *[]){"test", "-r", path, NULL},
-                                  .options.user = &web->account};
+    /* systemd also gives the user its supplementary groups, such as ssl-cert. */
+    const struct mu_spawn test = {
+        .argv = (const char *[]){"setpriv", "--reuid=muster-web", "--regid=muster-view",
+                                 "--init-groups", "test", "-r", path, NULL}};
     bool is_hidden = false;
 
     for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++) {
@@ -524,13 +526,29 @@ disable(struct web *web)
 
 /* ---- The command ---------------------------------------------------------------------- */
 
+/* Returns the environment that the unit and its drop-ins set, or null. */
+static const char *
+environment_query(struct web *web)
+{
+    const struct mu_spawn show = {
+        .argv = (const char *[]){"systemctl", "show", "--value", "-pEnvironment", UNIT, NULL}};
+    const struct mu_spawn_limits limits = {.timeout_ms = PROGRAM_MS,
+                                           .size_max = ENVIRONMENT_SIZE_MAX};
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, web->arena);
+    return mu_spawn_capture(&show, &limits, &text) == 0 ? text.data : NULL;
+}
+
 static int
 web_read(struct web *web)
 {
     struct mu_tool *tool = web->tool;
     struct mu_nss_user user;
+    const char *environment;
     char *text = NULL;
     size_t size;
+    gid_t gid;
     int error;
 
     if (access("/run/systemd/system", F_OK) < 0) {
@@ -540,17 +558,20 @@ web_read(struct web *web)
     if (!systemctl("cat", UNIT)) {
         return mu_tool_fail(tool, "muster-web is not installed; install the package muster-web");
     }
-    if (!mu_nss_find_group("muster-view", &web->account.gid) ||
-        !mu_nss_find_user("muster-web", &user)) {
+    if (!mu_nss_find_group("muster-view", &gid) || !mu_nss_find_user("muster-web", &user)) {
         return mu_tool_fail(tool, "the user muster-web or the group muster-view does not exist; "
                                   "reinstall the package muster-web");
     }
-    web->account.uid = user.uid;
+    web->uid = user.uid;
     error = mu_tool_read_file(tool, OPTIONS_PATH, &text, &size);
     if (error && error != -ENOENT) {
         return mu_error_file(tool, "read", OPTIONS_PATH, error);
     }
-    if (!mu_setup_web_options_read(web->arena, error ? "" : text, &web->options)) {
+    environment = environment_query(web);
+    if (!environment) {
+        return mu_tool_fail(tool, "cannot query " UNIT "; see \"systemctl status muster-web\"");
+    }
+    if (!mu_setup_web_options_read(web->arena, error ? "" : text, environment, &web->options)) {
         return mu_tool_fail(tool, "cannot parse OPTIONS in " OPTIONS_PATH "; write it as "
                                   "OPTIONS=\"--option value ...\", without other quotes");
     }

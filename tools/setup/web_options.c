@@ -6,7 +6,7 @@
 #include "base/text.h"
 
 #define SPACES " \t\r\n"
-#define UNIT_OPTIONS "--page 127.0.0.1:7630"
+#define NAME "OPTIONS"
 
 bool
 mu_setup_web_options_is_plain(const char *text)
@@ -87,30 +87,65 @@ arguments_read(struct mu_arena *arena, const char *value, struct mu_setup_web_op
     return !awaited;
 }
 
+/* Returns the start of the value if 'line' assigns the variable, otherwise null. systemd ignores
+ * blanks around the name. */
+static const char *
+assignment_find(const char *line)
+{
+    const char *at = line + strspn(line, " \t");
+
+    if (strncmp(at, NAME, strlen(NAME)) != 0) {
+        return NULL;
+    }
+    at += strlen(NAME);
+    at += strspn(at, " \t");
+    return *at == '=' ? at + 1 : NULL;
+}
+
+/* systemctl separates the assignments with spaces, and quotes each that contains one. */
+static const char *
+unit_value_find(struct mu_arena *arena, const char *environment)
+{
+    const char *at = environment;
+
+    while (*at) {
+        bool is_quoted = *at == '"';
+        const char *start = at + is_quoted;
+        size_t length = strcspn(start, is_quoted ? "\"" : SPACES);
+        const char *value = assignment_find(mu_arena_strndup(arena, start, length));
+
+        if (value) {
+            return value;
+        }
+        at = start + length + (start[length] != '\0');
+    }
+    return "";
+}
+
 bool
-mu_setup_web_options_read(struct mu_arena *arena, const char *file,
+mu_setup_web_options_read(struct mu_arena *arena, const char *file, const char *environment,
                           struct mu_setup_web_options *ret_options)
 {
-    const char *value = UNIT_OPTIONS;
+    const char *value = unit_value_find(arena, environment);
     const char *next;
 
     *ret_options = (struct mu_setup_web_options){
         .others = "", .file = file, .start = strlen(file), .end = strlen(file)};
     for (const char *line = file; *line; line = next) {
-        const char *name = line + strspn(line, " \t");
+        const char *assigned = assignment_find(line);
         struct mu_text_buffer text;
 
-        if (strncmp(name, "OPTIONS=", strlen("OPTIONS=")) != 0) {
+        if (!assigned) {
             next = line + strcspn(line, "\n");
             next += *next == '\n';
             continue;
         }
         mu_text_buffer_init(&text, arena);
-        next = value_read(name + strlen("OPTIONS="), &text);
+        next = value_read(assigned, &text);
         if (!next) {
             return false;
         }
-        value = text.data;
+        value = text.data ? text.data : "";
         ret_options->start = (size_t)(line - file);
         ret_options->end = (size_t)(next - file);
     }

@@ -24,9 +24,11 @@ struct mu_setup_web_options {
     size_t end;
 };
 
-/* Reads 'file', which is borrowed. Without an assignment, the options are those of the unit.
+/* Reads 'file', which is borrowed. Without an assignment, the options are those in
+ * 'environment', the unit's property Environment as "systemctl show --value" prints it.
  * Returns false if the value has quoting that could not be written back. */
 MU_NODISCARD bool mu_setup_web_options_read(struct mu_arena *arena, const char *file,
+                                            const char *environment,
                                             struct mu_setup_web_options *ret_options);
 
 /* Returns the new text of the file. Without any option, it has no assignment. */
