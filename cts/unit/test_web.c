@@ -146,6 +146,17 @@ START_TEST(names_are_names)
 }
 END_TEST
 
+START_TEST(actions_of_0_2_accept_stay)
+{
+    static struct mu_web_action action;
+
+    ck_assert_int_eq(deed_read("{\"do\":\"stop\",\"resource\":\"web\",\"stay\":true}", &action), 0);
+    ck_assert_str_eq(action.words[action.words_count - 1], "web");
+    ck_assert_int_eq(deed_read("{\"do\":\"drain\",\"node\":\"node2\",\"stay\":true}", &action),
+                     -EINVAL);
+}
+END_TEST
+
 START_TEST(value_is_joined_to_its_option)
 {
     static struct mu_web_action action;
@@ -191,6 +202,7 @@ main(void)
     suite_add_tcase(suite, ready);
     tcase_add_test(rest, preview_comes_first);
     tcase_add_test(rest, names_are_names);
+    tcase_add_test(rest, actions_of_0_2_accept_stay);
     tcase_add_test(rest, value_is_joined_to_its_option);
     tcase_add_test(rest, rate_is_of_one_address);
     suite_add_tcase(suite, rest);

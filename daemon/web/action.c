@@ -159,6 +159,21 @@ add_field(struct mu_web_action *action, const struct field *field, const json_t 
     return add_string(action, field, value);
 }
 
+/* Release 0.2 accepted the field "stay" with each of its actions. It matters only for a move. */
+static bool
+ignores_stay(const char *verb)
+{
+    static const char *const verbs[] = {"why",  "audit",   "clear",   "start",
+                                        "stop", "cleanup", "standby", "online"};
+
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        if (strcmp(verbs[i], verb) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 is_declared(const struct row *row, const char *key)
 {
@@ -166,6 +181,9 @@ is_declared(const struct row *row, const char *key)
         if (strcmp(field->key, key) == 0) {
             return true;
         }
+    }
+    if (strcmp(key, "stay") == 0) {
+        return ignores_stay(row->verb);
     }
     return strcmp(key, "do") == 0 || strcmp(key, "preview") == 0 || strcmp(key, "nonce") == 0 ||
            (row->effect == EFFECT_CHANGE &&

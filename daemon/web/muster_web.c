@@ -138,7 +138,8 @@ options_judge(const struct options *options)
 }
 
 /* Nobody could log in without the socket. Only the unit fails for that: a server that is started
- * by hand can get its socket later. */
+ * by hand can get its socket later. Health checks do not depend on logins, so with them the
+ * problem is only reported. */
 static int
 login_check(const struct options *options, struct mu_errbuf *err)
 {
@@ -160,6 +161,10 @@ login_check(const struct options *options, struct mu_errbuf *err)
     }
     if (fd >= 0) {
         (void)close(fd);
+    }
+    if (error && options->metrics) {
+        (void)fprintf(stderr, "muster-web: warning: %s\n", err->text);
+        return 0;
     }
     return error;
 }
