@@ -254,6 +254,11 @@ class Access(Users):
         for request in ("status", "cib", "history", "plan"):
             self.assertFalse(told[request][0].startswith(("refused", "no answer")),
                              (request, told[request]))
+        for change in ({"request": "cleanup"}, {"request": "job-submit", "job": {"command": ["true"]}},
+                       {"request": "job-word", "id": 1, "word": "cancel"}):
+            words = "api", "authorize", f"change={json.dumps(change)}"
+            self.assertIn("permitted", self.good(*words))
+            self.assertIn("permission denied", self.run_as(name, "muster", *words, **options).stderr, change)
 
     def test_every_request(self):
         """The daemon says which requests there are: new ones are tried, too."""

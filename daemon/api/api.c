@@ -144,6 +144,9 @@ answer_authorize(struct mu_api *api, const struct mu_api_call *call)
     }
     rc = rc < 0 ? rc : mu_authorize_request(&client, kind, request, &err);
     rc = rc < 0 ? rc : mu_request_kind_check(kind, request, &err);
+    if (rc == 0 && kind->is_work && !call->credentials->remote_node[0]) {
+        rc = mu_authorize_job_change(call->credentials, &err);
+    }
     if (rc == 0 && !mu_api_answer_find(kind) && kind->is_change) {
         rc = mu_request_read(request, call->credentials->user, &change, &api->scratch, &err);
         rc = rc < 0 ? rc : mu_authorize_change(&client, request, &change, &api->scratch, &err);

@@ -39,15 +39,18 @@ member_add(struct mu_tool *tool, json_t *request, const json_t *kind,
                                                               : NULL;
     } else if (type && strcmp(type, "flag") == 0) {
         value = mu_text_parse_bool(equals + 1, &flag) == 0 ? json_boolean(flag) : NULL;
+    } else if (type && strcmp(type, "object") == 0) {
+        value = equals[1] == '{' ? json_loads(equals + 1, JSON_REJECT_DUPLICATES, NULL) : NULL;
     } else {
         type = "text";
         value = json_string(equals + 1);
     }
     if (!value) {
         return mu_error_invalid(tool, equals + 1, name,
-                                strcmp(type, "number") == 0 ? "a number"
-                                : strcmp(type, "flag") == 0 ? "true or false"
-                                                            : "UTF-8 text");
+                                strcmp(type, "number") == 0   ? "a number"
+                                : strcmp(type, "flag") == 0   ? "true or false"
+                                : strcmp(type, "object") == 0 ? "a JSON object"
+                                                              : "UTF-8 text");
     }
     (void)json_object_set_new(request, name, value);
     return MU_TOOL_OK;
