@@ -256,7 +256,8 @@ show_unknown(const struct mu_tool *tool)
 {
     if (!mu_tool_answer(tool, json_pack("{s:s, s:n, s:b}", "difference", "", "plan",
                                         "status_hidden", true))) {
-        mu_output_line("the effect on the cluster is unknown: your roles hide part of its state");
+        mu_output_line("the effect on the cluster is unknown: a preview needs its full state, "
+                       "which is withheld from restricted roles and from remote nodes");
     }
     return MU_TOOL_OK;
 }
