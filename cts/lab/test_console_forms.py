@@ -158,6 +158,11 @@ class Forms(ConsoleTest):
         console.choose("Add member")
         console.choose("Move b up")
         self.check_page("group")
+        self.define("c")
+        self.good("configure", "group", "a-group", "c")
+        console.choose("Preview")
+        console.wait_text("dialog", 'The ID "a-group" already exists')
+        self.good("configure", "delete", "a-group")
         self.apply()
         self.assertEqual([one.get("id") for one in self.element("a-group")], ["b", "a"])
         console.wait_text("#page h1", "a-group")
@@ -172,7 +177,10 @@ class Forms(ConsoleTest):
         console.choose("Unclone")
         console.apply()
         console.choose("Ungroup")
-        console.apply()
+        console.choose("Apply")
+        console.wait_text("#outcome", "Done")
+        console.go("nodes")  # The completed change must not take the user elsewhere.
+        self.assertEqual(console.value("location.hash"), "#/nodes")
         self.assertIsNone(self.element("a-group"))
         self.assertIsNotNone(self.element("b"))
 
@@ -247,7 +255,8 @@ class Forms(ConsoleTest):
         console = self.console
         self.good("configure", "load", "update", "-", text="""
 primitive other ocf:lab:Marked params text=x password=s3cret
-primitive own ocf:lab:Marked params 2: rule #uname eq node1 size=1 params 1: text=x size=2 \\
+primitive twin ocf:lab:Marked params $id-ref=shared
+primitive own ocf:lab:Marked params 2: rule #uname eq node1 size=1 params $id=shared 1: text=x size=2 \\
     op monitor interval=9s start-delay=1s
 role owner write ref:own read cib
 acl_target carl owner
@@ -259,6 +268,7 @@ property enable-acl=true
         console.wait_text("#page main", "You may not")
         console.go("resource/own/edit")
         console.wait_text("#page main", "come from rules")
+        console.wait_text("#page main", "can also change twin")
         console.fill("size", "77")
         self.apply()
         self.assertEqual(ET.tostring(self.element("own")).decode(), before.replace('value="2"', 'value="77"'))

@@ -239,6 +239,29 @@ class Page(unittest.TestCase):
         browser.wait_text("#page", "result is unknown: <b>timed out</b>")
         self.assertNotIn("No findings", browser.read("#page"))
 
+    def test_absence_and_expiry_are_claimed_only_if_known(self):
+        browser, cluster = self.browser, self.cluster(example("healthy"))
+        cluster.answers["permissions"] = cluster.permissions(False)["result"]
+        cluster.status["resources"] = [one for one in cluster.status["resources"] if "stonith" not in str(one["agent"])]
+        cluster.status["nodes"][2]["name"] = "constructor"
+        cluster.status["overrides"] = [
+            {"kind": "move", "id": "a", "resource": "a", "node": "n", "until": None, "once": True, "clear": ""},
+            {"kind": "ban", "id": "b", "resource": "b", "node": "n", "until": "2001-01-01T12:00:00Z", "clear": ""}]
+        cluster.deeds["check"] = lambda _: (0, {"findings": [], "nodes": {"node1": {}, "node2": {}}}, "")
+        self.enter(cluster)
+        browser.wait_text("#devices", "your ACL roles might hide some")
+        browser.wait_text("#overrides", "pinned to n until that is complete")
+        browser.wait_text("#overrides", "this expired at 2001")
+        browser.go("checks")
+        browser.wait_text("#check", "Not checked: constructor")
+
+    def test_truncated_configuration_is_not_edited(self):
+        browser, cluster = self.browser, self.cluster(example("healthy"))
+        cluster.cib = cluster.cib.replace("<constraints", "<constraints a='&#1;'")
+        self.enter(cluster)
+        self.assertIn("cannot parse", browser.evaluate(
+            "core/configuration.js", "editConfiguration(() => 0)().catch(error => error.message)"))
+
     def test_actions_apply_to_what_is_configured(self):
         """An instance of a clone and a part of a bundle have no settings of their own."""
         browser, cluster = self.browser, self.cluster(example("degraded"))

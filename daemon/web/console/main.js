@@ -11,14 +11,14 @@ import {el, patch} from "./core/dom.js";
 import {sentence} from "./core/format.js";
 import {fetchStatus, listen, refreshStatus, stopListening} from "./core/live.js";
 import {drawNow, onDraw, redraw, state} from "./core/state.js";
-import {failure, heading} from "./core/widgets.js";
+import {guarded, heading} from "./core/widgets.js";
 import {drawFrame} from "./frame.js";
 import {findRoute} from "./routes.js";
 
 const RETRY_MS = 3000;
 const $ = id => document.getElementById(id);
 
-let view = null; /* {section, route, key, open, draw} */
+let view = null; /* {section, route, key, open, draw, isLeft} */
 let viewsCount = 0;
 let owner = null; /* The name of the user for whom this page was drawn. */
 const hiddenDialogs = [];
@@ -35,16 +35,11 @@ async function loadView() {
   if (number === viewsCount) view = {...found, key: `view${number}`, open, draw: null};
 }
 
-function drawView() {
-  try {
-    view.draw ??= view.open(view.parameters);
-    return el("div", {key: view.key, class: "stack"}, view.draw());
-  } catch (error) {
-    /* The frame must go on showing whether the status is current. */
-    reportError(error);
-    return failure(new Error(`this page cannot be drawn: ${error.message}`));
-  }
-}
+/* After an exception, the frame must go on showing whether the status is current. */
+const drawView = () => guarded(() => {
+  view.draw ??= view.open(view.parameters);
+  return el("div", {key: view.key, class: "stack", inert: view.isLeft}, view.draw());
+});
 
 function draw() {
   if (!state.me || !view) return false;
@@ -137,6 +132,9 @@ document.querySelector("form").addEventListener("submit", async event => {
 
 addEventListener("hashchange", async () => {
   closeDialogs();
+  /* Until the next view is loaded, a click would act on the object of the previous address. */
+  if (view) view.isLeft = true;
+  drawNow();
   await loadView();
   drawNow();
   scrollTo(0, 0);

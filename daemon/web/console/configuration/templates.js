@@ -4,13 +4,13 @@
  * Invariant: a template only adds objects; it never replaces one that has the same ID. */
 
 import {may} from "../core/access.js";
-import {propose} from "../core/change.js";
+import {goAfter, propose} from "../core/change.js";
 import {configuration, findById} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {state} from "../core/state.js";
 import {isRemote} from "../core/status.js";
-import {button, card, go, heading, link, loaded} from "../core/widgets.js";
+import {button, card, heading, link, loaded} from "../core/widgets.js";
 import {statementsOf} from "./crm.js";
 import {appendToDraft, fetchText} from "./draft.js";
 import {RECIPES} from "./recipes.js";
@@ -68,8 +68,8 @@ function openRecipe(name) {
   const textOf = () => write(Object.fromEntries(Object.entries(form.values).map(([key, value]) => [key, value.trim()])));
   const onRejected = error => form.reject(error.message);
   const onSubmit = async () => {
-    if (await propose(`Add: ${title}`, () => requestFor(textOf()),
-      {message: `added from the template "${title}"`, onRejected})) go("resources");
+    goAfter(await propose(`Add: ${title}`, () => requestFor(textOf()),
+      {message: `added from the template "${title}"`, onRejected}), "resources");
   };
   const edit = () => form.validate() && appendToDraft(textOf()).then(() => {
     location.hash = `#/editor?id=${encodeURIComponent(statementsOf(textOf()).find(one => isId(one.id)).id)}`;

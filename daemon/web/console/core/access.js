@@ -28,3 +28,7 @@ export function may(what, name) {
   /* The instances of a clone share one definition. */
   return name === undefined || granted.includes(name) || granted.includes(name.replace(/:\d+$/, ""));
 }
+
+/* For an empty list: 'text', which says that there is nothing, only if no ACL can hide anything. */
+export const unlessHidden = (text, things) =>
+  may("read-all") || !state.permissions ? text : `No ${things} are visible to you; your ACL roles might hide some.`;

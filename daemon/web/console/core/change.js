@@ -14,7 +14,7 @@ import {fetchStatus} from "./live.js";
 import {previewOf, progressOf} from "./preview.js";
 import {drawChangesSince} from "./revisions.js";
 import {drawNow, state} from "./state.js";
-import {button, failure, link} from "./widgets.js";
+import {button, failure, link, pathTo} from "./widgets.js";
 
 /* Exit statuses of muster(8). */
 const FAILED = 1, USAGE = 2, CONFLICT = 5;
@@ -32,6 +32,7 @@ class Change {
   constructor(title, request, options) {
     Object.assign(this, {title, request, options, form: new Form(), result: null, isForced: false});
     this.isJob = options.message === false;
+    this.address = location.hash;
     this.closed = new Promise(resolve => { this.resolve = resolve; });
     this.phase = "planning";
     this.open();
@@ -86,7 +87,8 @@ class Change {
     const result = await run({...this.action, preview: false, revision: this.revision,
                               message: reason || this.options.message || null}).catch(error => ({error}));
     if (result.code === 0) {
-      this.enter("done", {result, drawProgress: progressOf(this.preview), isStatusNew: false});
+      this.enter("done", {result: {...result, address: this.address},
+                          drawProgress: progressOf(this.preview), isStatusNew: false});
     } else {
       /* A change that did not succeed must not go unnoticed. */
       if (!this.isOpen && state.me) this.open();
@@ -171,3 +173,8 @@ class Change {
  * onRejected   gets the error if the preview fails; the dialog then closes instead of showing it
  * isStrict     an error that does not stop the command, such as a missing parameter, fails the preview */
 export const propose = (title, request, options = {}) => new Change(title, request, options).closed;
+
+/* Opens a view if 'result' of propose() says that the change was applied, unless the user has gone elsewhere. */
+export function goAfter(result, ...parts) {
+  if (result?.address === location.hash) location.hash = pathTo(...parts);
+}

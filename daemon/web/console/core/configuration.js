@@ -7,9 +7,12 @@ import {ask} from "./api.js";
 import {query} from "./state.js";
 import {parseXml} from "./trusted.js";
 
-async function fetchConfiguration() {
+export async function fetchConfiguration() {
   const {xml, base, partial} = await ask("cib", {status: false});
-  const root = parseXml(xml).querySelector("configuration");
+  const cib = parseXml(xml);
+  /* A browser returns what it has parsed before an error; applying that would delete the rest. */
+  if (cib.querySelector("parsererror")) throw new Error("the browser cannot parse the configuration; use the text editor");
+  const root = cib.querySelector("configuration");
   if (!root) throw new Error("you may not read the configuration; ask for an ACL role with read access");
   return {root, revision: base, isPartial: Boolean(partial)};
 }

@@ -3,7 +3,7 @@
 
 import {el, patch} from "./dom.js";
 import {drawNow, redraw} from "./state.js";
-import {button} from "./widgets.js";
+import {button, guarded} from "./widgets.js";
 
 const dialogs = new Map();
 let dialogsCount = 0;
@@ -20,7 +20,7 @@ export function openDialog(title, draw, onClose) {
   };
   const element = el("dialog", {"aria-labelledby": id, onclose: close});
   dialogs.set(element, {close, draw: () => el("div", {class: "stack"},
-    el("div", {class: "row apart"}, el("h2", {id}, title), button("Close", close)), draw())});
+    el("div", {class: "row apart"}, el("h2", {id}, title), button("Close", close)), guarded(draw))});
   document.body.append(element);
   drawNow();
   element.showModal();

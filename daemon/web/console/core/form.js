@@ -76,7 +76,7 @@ export class Form {
     };
     return {
       onpaste: event => {
-        const text = event.clipboardData.getData("text");
+        const text = event.clipboardData.getData("text").replace(/\r\n?/g, "\n");
         if (text.trim().includes("\n")) insert(event, text);
       },
       onkeydown: event => {
@@ -96,7 +96,9 @@ export class Form {
     if (mayHaveLines && /[\r\n]/.test(value)) this.multiline.add(name);
     const option = choice => el("option", {value: [choice].flat()[0]}, [choice].flat().at(-1));
     if (type === "checkbox") return el("input", {...attributes, type, checked: Boolean(value)});
-    if (choices) return el("select", {...attributes, value}, choices.map(option));
+    /* A value that is no longer offered would be invisible, but submitted. */
+    const isGone = value !== "" && choices?.every(choice => [choice].flat()[0] !== value);
+    if (choices) return el("select", {...attributes, value}, choices.map(option), isGone && option(value));
     const text = {...attributes, value, placeholder, spellcheck: "false", autocapitalize: "none",
                   autocomplete: type === "password" ? "new-password" : "off"};
     if (type === "textarea" || this.multiline.has(name)) return el("textarea", {...text, rows: 6});

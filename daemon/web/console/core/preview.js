@@ -45,9 +45,11 @@ function verdictOf(answer, services, steps) {
   if (!answer.plan) return ["warn",
     "The effect on the cluster is unknown" + (answer.status_hidden ? ": your roles hide its state." : ".")];
   const [ends, pauses] = KINDS.map(kind => services.filter(one => one.kind === kind));
+  const stops = ends.filter(one => !one.promotion);
   const doubt = answer.partial ? " The preview is incomplete: further resources might be affected." : "";
   const losses = [
-    ends.length && `${count(ends.length, "resource")} will stop.`,
+    stops.length && `${count(stops.length, "resource")} will stop.`,
+    stops.length < ends.length && `${count(ends.length - stops.length, "resource")} will have no promoted instance.`,
     pauses.length && `${count(pauses.length, "resource")} will be interrupted for ${pauses.length > 1 ? "up to " : ""}` +
       (pauses.length > 1 ? `${duration(lengthOf(pauses[0]))}.` : `${timeOf(pauses[0])}.`),
   ].filter(Boolean);

@@ -8,10 +8,6 @@ import {redraw} from "./state.js";
 /* The address of a view, from the parts of its path. */
 export const pathTo = (...parts) => `#/${parts.map(encodeURIComponent).join("/")}`;
 
-export function go(...parts) {
-  location.hash = pathTo(...parts);
-}
-
 export const link = (text, ...parts) => el("a", {href: pathTo(...parts)}, text);
 
 /* A link that looks like a button. */
@@ -41,6 +37,16 @@ export const heading = (title, ...controls) =>
 export const card = (title, ...children) => el("section", {class: "card stack"}, el("h2", null, title), children);
 
 export const failure = error => el("p", {class: "bad", role: "alert"}, sentence(error.message));
+
+/* Returns draw(), or its exception as a message, so that the rest of the page is still drawn. */
+export function guarded(draw) {
+  try {
+    return draw();
+  } catch (error) {
+    reportError(error);
+    return failure(new Error(`this part of the page cannot be drawn: ${error.message}; use the command line meanwhile`));
+  }
+}
 
 /* Draws the value of a query; a failure is shown above the last value. */
 export const loaded = ({value, error}, draw) => [

@@ -3,13 +3,13 @@
 
 import {may} from "../core/access.js";
 import {read} from "../core/api.js";
-import {propose} from "../core/change.js";
+import {goAfter, propose} from "../core/change.js";
 import {editConfiguration, findById} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {dateTime, sentence} from "../core/format.js";
 import {query, state} from "../core/state.js";
-import {go, heading, linkButton} from "../core/widgets.js";
+import {heading, linkButton} from "../core/widgets.js";
 
 const PARAMETERS = ["when", "command", "user", "timezone", "limit"];
 const TYPING_MS = 300;
@@ -65,7 +65,7 @@ export default function open() {
     const name = values.name.trim();
     const result = await propose(`Create schedule ${name}`, editConfiguration(root => addSchedule(root, values)),
       {message: `create schedule ${name}`, onRejected: error => form.reject(error.message, fieldOf(error))});
-    if (result) go("schedules");
+    goAfter(result, "schedules");
   };
 
   const drawForm = () => form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "schedules")},

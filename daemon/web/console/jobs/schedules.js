@@ -20,7 +20,7 @@ const STATES = {
 
 function controls({name, resource}) {
   const control = (verb, request) =>
-    button(verb, () => propose(`${verb} schedule ${resource}`, request), {"aria-label": `${verb} ${name}`});
+    button(verb, () => propose(`${verb} schedule ${resource}`, request), {key: verb, "aria-label": `${verb} ${name}`});
   return [
     may("start", resource) &&
       (isEnabled(name) ? control("Disable", {do: "stop", resource}) : control("Enable", {do: "start", resource})),

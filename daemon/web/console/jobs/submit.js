@@ -6,11 +6,11 @@
 
 import {may} from "../core/access.js";
 import {ask, credentials} from "../core/api.js";
-import {propose} from "../core/change.js";
+import {goAfter, propose} from "../core/change.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {query, state} from "../core/state.js";
-import {go, heading, linkButton} from "../core/widgets.js";
+import {heading, linkButton} from "../core/widgets.js";
 import {drawJobsPreview, newNonce} from "./common.js";
 
 /* Fields that are named after their option of "muster job submit". */
@@ -56,7 +56,7 @@ export default function open() {
     const result = await propose("Submit job", requestOf(values, nonce), {
       message: false, describe: drawJobsPreview, onRejected: error => form.reject(error.message, fieldOf(error))});
     isProposing = false;
-    if (result) go("job", result.answer.id);
+    goAfter(result, "job", result?.answer.id);
   };
 
   const drawForm = () => {

@@ -54,7 +54,8 @@ export default parameters => {
         filter.field("type", "Show", {choices: TYPES}),
         el("p", {class: "dim", role: "status"}, found.length < total && `${found.length} of `, count(total, "constraint")),
         found.length < total && button("Show all", () => Object.assign(filter.values, {resource: "", type: ""}))),
-      total === 0 && el("p", null, "There are no constraints, so the cluster chooses the nodes and the start order freely. " +
+      total === 0 && el("p", null,
+        !isPartial && "There are no constraints, so the cluster chooses the nodes and the start order freely. ",
         "A constraint can keep resources together or apart, order them, or tie them to nodes."),
       isPartial && el("p", {class: "warn"},
         "Your ACL role hides a part of the configuration, so there might be more constraints."),

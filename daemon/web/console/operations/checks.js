@@ -26,7 +26,7 @@ const findingRow = one => el("li", null,
   el("p", null, sentence(one.text)), remedy(one.remedy));
 
 function drawCheck({findings, nodes}, page) {
-  const silent = state.status.nodes.filter(node => (!isRemote(node) || node.name in nodes) && !nodes[node.name]);
+  const silent = state.status.nodes.filter(node => Object.hasOwn(nodes, node.name) ? !nodes[node.name] : !isRemote(node));
   return [
     el("p", null, `${findings.length ? count(findings.length, "finding") : "No findings"}; `,
       `${count(Object.values(nodes).filter(one => one).length, "node")} responded.`),

@@ -3,6 +3,7 @@
  * so that the first view does not wait for them. */
 
 import {may} from "../core/access.js";
+import {openDialog} from "../core/dialog.js";
 import {el} from "../core/dom.js";
 import {count} from "../core/format.js";
 import {doubtOf} from "../core/health.js";
@@ -11,7 +12,8 @@ import {button} from "../core/widgets.js";
 
 /* onClick() gets the module dialogs.js. While the status is in doubt, the button does nothing but keeps the focus. */
 export const control = (text, onClick, attributes) =>
-  button(text, async () => doubtOf(state) || onClick(await import("./dialogs.js")),
+  button(text, () => doubtOf(state) || import("./dialogs.js").then(onClick, () => openDialog(text, () =>
+    el("p", null, "Cannot load this dialog. The node does not respond, or Muster was upgraded. Reload the page."))),
     {key: text, "aria-disabled": doubtOf(state) && "true", ...attributes});
 
 /* A button for an action that needs no further input. */

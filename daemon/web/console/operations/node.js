@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Node: the state of one node, what runs on it, and its actions. */
 
-import {may} from "../core/access.js";
+import {may, unlessHidden} from "../core/access.js";
 import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {dateTime} from "../core/format.js";
@@ -118,7 +118,8 @@ export default ({name}) => {
           card("Resources", items.length
             ? page(items, shown => table("Resources on this node", COLUMNS, shown.map(item => resourceRow(item, false))))
             : el("p", {class: "dim"},
-              node.unclean ? "Unknown until the node is fenced." : "No resources are running on this node."))),
+              node.unclean ? "Unknown until the node is fenced."
+                : unlessHidden("No resources are running on this node.", "resources")))),
         el("div", {class: "stack"}, drawLoad(node), drawAttributes(node, attributesPage))),
     ];
   };

@@ -31,9 +31,11 @@ function mayEnd({kind, resource, node}) {
   return what ? may(what, resource || node) : may("options");
 }
 
-function endOf({until, ends}) {
-  if (!until) return ends ? `; this ends ${ends}` : ", with no expiry";
-  return ` until ${clock(until)} (${span(Date.parse(until) - now())} left)`;
+function endOf({until, ends, once}) {
+  if (!until) return ends ? `; this ends ${ends}` : once ? " until that is complete" : ", with no expiry";
+  const leftMs = Date.parse(until) - now();
+  if (leftMs <= 0) return `; this expired at ${clock(until)}`;
+  return ` until ${once ? "that is complete, at the latest " : ""}${clock(until)} (${span(leftMs)} left)`;
 }
 
 function overrideRow(one) {

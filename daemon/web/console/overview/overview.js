@@ -4,7 +4,7 @@
  * This is the first view. It is drawn from the status alone, with a bounded number of elements;
  * the history and the modules for changes are loaded later. */
 
-import {may} from "../core/access.js";
+import {may, unlessHidden} from "../core/access.js";
 import {call} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {clock} from "../core/format.js";
@@ -91,7 +91,8 @@ export default () => {
             el("div", {id: "services"}, drawTree(services, fold, "#/resources"))),
           linkedCard("Fence devices", link("All fence devices", "fencing"),
             el("div", {id: "devices"}, devices.length ? drawTree(devices, fold, "#/fencing")
-              : el("p", {class: "dim"}, cluster.self_fencing ? "None; the nodes use self-fencing." : "None is configured."))),
+              : el("p", {class: "dim"}, cluster.self_fencing ? "None; the nodes use self-fencing."
+                : unlessHidden("None is configured.", "fence devices")))),
           drawOverrides(overrides)),
         el("div", {class: "stack"},
           drawTolerance(),

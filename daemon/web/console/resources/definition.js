@@ -28,8 +28,8 @@ const section = (title, content) => content && [el("h3", null, title), content];
 
 function drawDefinition(element) {
   const agent = element.tagName === "primitive" ? agentOf(element) : "";
-  const metadata = agentMetadata(agent).value;
-  if (!metadata) return el("p", {class: "dim"}, "Loading …");
+  const {value: metadata, error} = agentMetadata(agent);
+  if (!metadata) return loaded({error});
   const isSecret = name => metadata.problem || metadata.parameters.some(one => one.name === name && one.isSecret);
   const operations = operationsOf(element);
   const members = membersOf(element);

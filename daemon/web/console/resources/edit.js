@@ -2,10 +2,11 @@
 /* Edit: the form for an existing primitive, group, clone or bundle. */
 
 import {may} from "../core/access.js";
+import {goAfter} from "../core/change.js";
 import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {state} from "../core/state.js";
-import {go, heading, link, linkButton} from "../core/widgets.js";
+import {heading, link, linkButton} from "../core/widgets.js";
 import {allLoaded, editor, notPermitted} from "./editing.js";
 import {Members} from "./members.js";
 import {agentMetadata, optionTable} from "./metadata.js";
@@ -43,7 +44,7 @@ export default ({id}) => {
     title: `Edit ${id}`, subject: `resource "${id}"`,
     select: root => [findResource(root, id)],
     write: (root, parts) => parts.forEach(part => part.write(findResource(root, id))),
-    onDone: () => go("resource", id),
+    onDone: result => goAfter(result, "resource", id),
   });
   const drawForm = ({root}, options) => {
     const element = findResource(root, id);

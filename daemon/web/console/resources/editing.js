@@ -10,6 +10,7 @@ import {propose} from "../core/change.js";
 import {editConfiguration, findById} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
+import {briefly} from "../core/format.js";
 import {redraw} from "../core/state.js";
 import {button, card, loaded} from "../core/widgets.js";
 
@@ -23,6 +24,9 @@ export const allLoaded = (queries, draw) => loaded({
 
 export const notPermitted = what => el("p", {class: "card"},
   `You may not ${what}. Ask an administrator for membership in the group "muster", or for an ACL role with write access.`);
+
+export const drawSharers = ids => ids.length > 0 &&
+  el("p", {class: "warn"}, `These settings are shared: a change here can also change ${briefly(ids)}.`);
 
 /* The field for the ID of a new object. */
 export const nameField = (form, root, label = "Name") => form.field("id", label, {
@@ -75,7 +79,7 @@ export function editor({title, subject, select, write, onDone}) {
       write(root, parts);
     });
     phase = result ? "applied" : "editing";
-    if (result) onDone?.();
+    if (result) onDone?.(result);
     redraw();
   };
   return (root, build) => {

@@ -23,6 +23,7 @@ function rowsOf(nodes, device) {
 
 function verdictOf(rows, device) {
   const failed = rows.filter(row => row.fault).length;
+  if (!rows.length && !device) return ["warn", "?", "Not tested: there is no node to test."];
   if (!rows.length) {
     return ["warn", "?", `Not tested: no node uses ${device}. Check that the device is started, that its host list or map ` +
       "names a node, and that the fencing levels include it."];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Fencing: the fence devices, self-fencing, what cannot be fenced, and recent fencing operations. */
 
-import {may} from "../core/access.js";
+import {may, unlessHidden} from "../core/access.js";
 import {read} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {brief, briefly, dateTime, sentence} from "../core/format.js";
@@ -51,7 +51,8 @@ function deviceRow([id, instances], configured, mayTest) {
 }
 
 const drawAdvice = isSelfFencing => [
-  el("p", null, "No fence device is configured. ", isSelfFencing ? "The nodes rely on self-fencing."
+  el("p", null, unlessHidden("No fence device is configured.", "fence devices"), " ",
+    isSelfFencing ? "The nodes rely on self-fencing."
     : "Before the cluster restarts the resources of a lost node elsewhere, it must be sure that the node is off. " +
       "While fencing is enabled and no node can be fenced, no resource starts."),
   !isSelfFencing && el("p", null, "If the nodes have a management controller (IPMI, iLO, iDRAC), a switched power outlet or a " +

@@ -4,7 +4,7 @@
  * A setting is {name, oldName, type, default, choices, help, details, isRequired, isSecret,
  * isDeprecated, isObsolete, isAutomatic, isForClones}. */
 
-import {read} from "../core/api.js";
+import {CommandError, read} from "../core/api.js";
 import {sentence} from "../core/format.js";
 import {query} from "../core/state.js";
 
@@ -38,6 +38,7 @@ export const agentMetadata = agent => query(`agent ${agent}`, async () => {
     return {summary: shortdesc, description: longdesc, actions: actions.filter(one => one.name),
             parameters: parameters.filter(one => one.name).map(fromParameter)};
   } catch (problem) {
+    if (!(problem instanceof CommandError)) throw problem; /* The request has failed, not the agent: try again. */
     return {...none, problem};
   }
 }, {refresh: "never"});

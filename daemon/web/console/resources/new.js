@@ -2,11 +2,12 @@
 /* New: creates a resource or a fence device. The user chooses an agent, then fills in its form. */
 
 import {may} from "../core/access.js";
+import {goAfter} from "../core/change.js";
 import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {drawNow, state} from "../core/state.js";
-import {button, card, go, heading, linkButton} from "../core/widgets.js";
+import {button, card, heading, linkButton} from "../core/widgets.js";
 import {agentChooser} from "./agents.js";
 import {SUBMIT, allLoaded, drawParts, nameField, notPermitted, proposeEdit} from "./editing.js";
 import {advisedOperations, agentMetadata, canPromote, isFenceAgent, optionTable} from "./metadata.js";
@@ -41,7 +42,7 @@ function agentForm(form, {root: first, agent, metadata, options, onBack}) {
       const primitive = addChild(parentFor(root, form.values), "primitive", {id, ...agentAttributes(agent)});
       parts.forEach(part => part.write(primitive));
     });
-    if (result) go(...isDevice ? ["fencing"] : ["resource", id]);
+    goAfter(result, ...isDevice ? ["fencing"] : ["resource", id]);
   };
   const modes = [["", "On one node"], ...CLONE_MODES.slice(0, canPromote(metadata) ? 2 : 1)];
   advise();

@@ -5,8 +5,9 @@
 
 import {el} from "../core/dom.js";
 import {button} from "../core/widgets.js";
+import {drawSharers} from "./editing.js";
 import {controlOf} from "./settings.js";
-import {addChild, childrenOf, freeId, setAttribute} from "./xml.js";
+import {addChild, childrenOf, freeId, setAttribute, sharersOf} from "./xml.js";
 
 const COLUMNS = {name: "Action", interval: "Interval", timeout: "Timeout", role: "Role", "on-fail": "On failure"};
 const NAMES = Object.keys(COLUMNS);
@@ -26,6 +27,7 @@ export class Operations {
   constructor(form, primitive, settings, actions) {
     Object.assign(this, {form, settings, actions, rows: [], removed: []});
     this.isShared = childrenOf(primitive, "operations").some(list => list.hasAttribute("id-ref"));
+    this.sharers = sharersOf(primitive, "operations");
     operationsOf(primitive).forEach(op => this.add(attributesOf(op), op));
   }
 
@@ -98,6 +100,7 @@ export class Operations {
     return [
       el("p", {class: "dim help"},
         "A monitor with an interval detects failures. An action with the interval 0 only sets a timeout."),
+      drawSharers(this.sharers),
       el("div", {class: "resource-operations"}, this.rows.map((row, i) => this.drawRow(row, i))),
       el("div", null, button("Add operation", () => this.form.focus(`${this.add({}).key} name`), {class: "resource-add"})),
     ];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Options: cluster options, resource defaults and operation defaults, from muster's option table. */
 
-import {may} from "../core/access.js";
+import {may, unlessHidden} from "../core/access.js";
 import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {card, heading} from "../core/widgets.js";
@@ -32,7 +32,8 @@ const write = (root, parts) => SECTIONS.forEach(({section}, i) => {
 
 const drawValues = root => [
   SECTIONS.map(({title, section, tag}) => card(title,
-    drawPairs(sectionOf(root, section), tag) || el("p", {class: "dim"}, "Nothing is set; the defaults apply."))),
+    drawPairs(sectionOf(root, section), tag) ||
+      el("p", {class: "dim"}, unlessHidden("Nothing is set; the defaults apply.", "values")))),
   notPermitted("change these options"),
 ];
 

@@ -6,7 +6,8 @@
 import {el} from "../core/dom.js";
 import {count} from "../core/format.js";
 import {button, link} from "../core/widgets.js";
-import {hasIndirectPairs, readPairs, writePair} from "./xml.js";
+import {drawSharers} from "./editing.js";
+import {hasIndirectPairs, readPairs, sharersOf, writePair} from "./xml.js";
 
 /* What the cluster sends in place of a secret that the user may not read. */
 export const HIDDEN = "[removed]";
@@ -17,12 +18,13 @@ const BOOLEANS = [["true", "false"], ["yes", "no"], ["1", "0"], ["on", "off"]];
 
 /* The options of Form.field() for the value of a setting, which was 'before' at first. */
 export function controlOf(setting, before = "") {
-  const choices = setting.type === "boolean"
-    ? BOOLEANS.find(pair => pair.includes(setting.default)) ?? BOOLEANS[0] : setting.choices ?? [];
+  /* Some agents declare a path as boolean, or a list as integer: a type counts only if the default agrees. */
+  const choices = setting.type !== "boolean" ? setting.choices ?? []
+    : BOOLEANS.find(pair => pair.includes(setting.default || "false")) ?? [];
   const standard = setting.default ? `default: ${setting.default}` : "";
   if (choices.length) return {choices: [["", standard || "not set"], ...new Set([...choices, before].filter(Boolean))]};
   /* muster validates its own options, but not the parameters of agents. */
-  const isInteger = setting.isOfAgent && setting.type === "integer" && INTEGER.test(setting.default || "0");
+  const isInteger = setting.isOfAgent && setting.type === "integer" && INTEGER.test(setting.default ?? "");
   return {type: setting.isSecret ? "password" : undefined, placeholder: standard, mayHaveLines: !setting.isSecret,
           check: value => isInteger && value !== before && !INTEGER.test(value) && `"${value}" is not an integer`};
 }
@@ -48,6 +50,7 @@ export class Settings {
     const valueOf = one => stored.get(one.name) ?? stored.get(one.oldName);
     Object.assign(this, {form, tag, noun, isOpen, isIndirect: hasIndirectPairs(owner, tag), key: form.newKey()});
     this.isInherited = this.isIndirect || Boolean(owner?.hasAttribute("template"));
+    this.sharers = sharersOf(owner, tag);
     this.entries = [];
     [...settings.filter(one => !one.isObsolete || valueOf(one) !== undefined),
      ...[...stored.keys()].filter(name => !isClosed && !known.has(name)).map(name => ({name}))]
@@ -94,7 +97,7 @@ export class Settings {
       this.form.values[key] = this.form.values[`${this.key} filter`] = "";
       this.form.focus(`${this.key}=${name}`);
     };
-    return el("div", {class: "row resource-adder"}, this.form.field(key, "Name of a custom attribute"),
+    return el("div", {class: "row resource-adder"}, this.form.field(key, "Name of a custom attribute", {onEnter: add}),
       button("Add attribute", add));
   }
 
@@ -108,7 +111,7 @@ export class Settings {
       el("summary", null, hasFirst ? `More ${this.noun}s` : `Show ${this.noun}s`),
       el("div", {class: "stack"},
         entries.length >= FILTER_FROM && this.form.field(key, `Search ${this.noun}s`,
-          {type: "search", help: `${shown.length} of ${count(entries.length, this.noun)}`}),
+          {type: "search", onEnter: () => null, help: `${shown.length} of ${count(entries.length, this.noun)}`}),
         el("div", {class: "settings"}, shown.map(one => this.drawEntry(one))),
         this.isOpen && this.drawAdder()));
   }
@@ -119,6 +122,7 @@ export class Settings {
     return [
       this.isIndirect && el("p", {class: "warn"}, "Further values come from rules or shared sets, and might override these. " +
         "They are kept; to change them, use the ", link("text editor", "editor"), "."),
+      drawSharers(this.sharers),
       first.length > 0 && el("div", {class: "settings"}, first.map(one => this.drawEntry(one))),
       others.length > 0 && this.drawFold(others, first.length > 0),
     ];

@@ -4,11 +4,11 @@
  * These changes are not edits of the XML, because the commands of muster also adapt the
  * constraints that refer to the resources. */
 
-import {propose} from "../core/change.js";
+import {goAfter, propose} from "../core/change.js";
+import {fetchConfiguration, findById} from "../core/configuration.js";
 import {openDialog} from "../core/dialog.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
-import {go} from "../core/widgets.js";
 import {SUBMIT, allLoaded, nameField, showRejection} from "./editing.js";
 import {Members} from "./members.js";
 import {agentMetadata, canPromote, isFenceAgent} from "./metadata.js";
@@ -20,9 +20,15 @@ function containerDialog(title, {root}, form, drawFields) {
   const submit = async text => {
     const {id} = form.values;
     const onRejected = error => showRejection(form, error, []);
-    if (!await propose(title, {do: "update", text}, {message: title, onRejected})) return;
-    dialog.close();
-    go("resource", id);
+    /* An update would replace a container that another user has created since the form was opened. */
+    const request = async () => {
+      const latest = await fetchConfiguration();
+      if (findById(latest.root, id)) throw new Error(`the ID "${id}" already exists; choose another`);
+      return {do: "update", text, revision: latest.revision};
+    };
+    const result = await propose(title, request, {message: title, onRejected});
+    if (result) dialog.close();
+    goAfter(result, "resource", id);
   };
   const dialog = openDialog(title, () => drawFields((textOf, ...fields) =>
     form.draw({submit: SUBMIT, onSubmit: () => submit(textOf())}, nameField(form, root), fields)));
@@ -51,9 +57,8 @@ export function clone(current, element) {
 export async function dissolve(element) {
   const title = `${isClone(element) ? "Unclone" : "Ungroup"} ${element.id}`;
   const [first] = membersOf(element);
-  if (await propose(title, {do: "delete", ids: [element.id]}, {message: title})) {
-    go(...first ? ["resource", first.id] : ["resources"]);
-  }
+  const result = await propose(title, {do: "delete", ids: [element.id]}, {message: title});
+  goAfter(result, ...first ? ["resource", first.id] : ["resources"]);
 }
 
 const withContents = element => [element.id, ...membersOf(element).flatMap(withContents)];
@@ -62,7 +67,6 @@ const withContents = element => [element.id, ...membersOf(element).flatMap(withC
 export async function remove({revision}, element) {
   const ids = withContents(element);
   const title = `Delete ${element.id}${ids.length > 1 ? " and its contents" : ""}`;
-  if (await propose(title, {do: "delete", ids, force: true, revision}, {message: title})) {
-    go(isFenceAgent(agentOf(element)) ? "fencing" : "resources");
-  }
+  const result = await propose(title, {do: "delete", ids, force: true, revision}, {message: title});
+  goAfter(result, isFenceAgent(agentOf(element)) ? "fencing" : "resources");
 }

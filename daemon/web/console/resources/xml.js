@@ -83,6 +83,14 @@ export function readPairs(owner, tag) {
 export const hasIndirectPairs = (owner, tag) =>
   childrenOf(owner, tag).some(set => !isPlain(set) || set.querySelector("nvpair[id-ref]"));
 
+/* The IDs of the other objects that refer to a set or pair of 'owner', and so change with it. */
+export function sharersOf(owner, tag) {
+  const ids = new Set(childrenOf(owner, tag).flatMap(set => [set, ...set.children]).map(one => one.id));
+  const users = [...owner?.ownerDocument.querySelectorAll("[id-ref]") ?? []].filter(one => ids.has(one.getAttribute("id-ref")))
+    .map(one => one.closest([...RESOURCES, "template", "node", "alert", "configuration > *"].join()));
+  return [...new Set(users)].filter(one => one && one !== owner).map(one => one.id || one.tagName);
+}
+
 function removePair(pair) {
   const set = pair.parentElement;
   pair.remove();
