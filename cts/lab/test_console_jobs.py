@@ -134,7 +134,7 @@ class Jobs(ConsoleTest):
         console.wait_text("#jobs", "nothing is not active")
         self.check_page("jobs")
         self.assertFalse(console.has(f"Cancel job {theirs}"))
-        console.fill("Filter", "single")
+        console.fill("Find a job", "single")
         console.wait("document.querySelectorAll('#jobs tbody tr').length == 1")
         console.choose(f"Cancel job {number}")
         console.apply("Cancelled")

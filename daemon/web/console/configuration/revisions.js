@@ -4,6 +4,7 @@
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {count, dateTime} from "../core/format.js";
+import {hasWords} from "../core/lists.js";
 import {revisions} from "../core/revisions.js";
 import {heading, link, loaded, pager, table} from "../core/widgets.js";
 
@@ -22,12 +23,10 @@ export default function open() {
   const form = new Form();
   const page = pager(25);
   const drawList = ({current, revisions: all}) => {
-    const words = (form.values.filter ?? "").toLowerCase().split(" ");
-    const found = all.filter(one => words.every(word =>
-      `${one.revision} ${one.by} ${one.node} ${one.message}`.toLowerCase().includes(word)));
+    const found = all.filter(one => hasWords(`${one.revision} ${one.by} ${one.node} ${one.message}`, form.values.filter));
     if (!all.length) return el("p", null, "Nothing has been configured yet. Start with a ", link("template", "templates"), ".");
     return [
-      form.field("filter", "Search", {type: "search", placeholder: "user, node or reason"}),
+      form.field("filter", "Find a revision", {type: "search", placeholder: "user, node or reason"}),
       found.length ? page(found, shown =>
         table("Revisions", ["Revision", "When", "Who", "Why", "Changed"], shown.map(one => rowOf(one, current))))
                    : el("p", null, "No revision matches; try fewer words."),

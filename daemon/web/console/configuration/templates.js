@@ -5,17 +5,17 @@
 
 import {may} from "../core/access.js";
 import {goAfter, propose} from "../core/change.js";
-import {configuration, findById} from "../core/configuration.js";
+import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {state} from "../core/state.js";
 import {isRemote} from "../core/status.js";
 import {button, card, heading, link, loaded} from "../core/widgets.js";
+import {checkNewId} from "../core/xml.js";
 import {statementsOf} from "./crm.js";
 import {appendToDraft, fetchText} from "./draft.js";
 import {RECIPES} from "./recipes.js";
 
-const isId = text => /^[A-Za-z_][\w.-]*$/.test(text);
 const members = () => state.status.nodes.filter(node => !isRemote(node)).map(node => node.name);
 
 function isAddress(text) {
@@ -23,11 +23,7 @@ function isAddress(text) {
   return /^[\da-f]*:[\da-f:.]+$/i.test(text) || parts.length === 4 && parts.every(part => /^\d{1,3}$/.test(part) && part < 256);
 }
 
-function checkIds(ids, root) {
-  const taken = root && ids.find(id => findById(root, id));
-  return !ids.every(isId) ? "expected a letter, followed by letters, digits, \".\", \"_\" or \"-\""
-    : taken && `ID "${taken}" already exists; choose another`;
-}
+const checkIds = (ids, root) => ids.map(id => checkNewId(id, root)).find(Boolean);
 
 /* For each kind of field: check(value, root), and initial(example) if the example would be wrong here. */
 const KINDS = {
@@ -72,7 +68,7 @@ function openRecipe(name) {
       {message: `added from the template "${title}"`, onRejected}), "resources");
   };
   const edit = () => form.validate() && appendToDraft(textOf()).then(() => {
-    location.hash = `#/editor?id=${encodeURIComponent(statementsOf(textOf()).find(one => isId(one.id)).id)}`;
+    location.hash = `#/editor?id=${encodeURIComponent(statementsOf(textOf()).find(one => !checkNewId(one.id)).id)}`;
   }, onRejected);
   const drawForm = ({root}) => form.draw({submit: "Preview", onSubmit, controls: button("Open in the editor", edit)},
     el("div", {class: "template-fields"},

@@ -3,6 +3,7 @@
 
 import {ask} from "./api.js";
 import {query, state} from "./state.js";
+import {configuredId} from "./status.js";
 
 /* A musterd of 0.2, which runs on until it is restarted, tells only what the groups permit. */
 export const fetchPermissions = () => ask("permissions").catch(async error => {
@@ -26,7 +27,7 @@ export function may(what, name) {
   if (granted === undefined) throw new Error(`unknown permission "${what}"`);
   if (!Array.isArray(granted)) return granted;
   /* The instances of a clone share one definition. */
-  return name === undefined || granted.includes(name) || granted.includes(name.replace(/:\d+$/, ""));
+  return name === undefined || granted.includes(name) || granted.includes(configuredId(name));
 }
 
 /* For an empty list: 'text', which says that there is nothing, only if no ACL can hide anything. */

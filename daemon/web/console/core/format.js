@@ -16,6 +16,9 @@ export function span(ms) {
 /* A short duration. */
 export const brief = ms => ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(ms < 10000 ? 1 : 0)} s`;
 
+/* A duration of any length. */
+export const duration = ms => ms < 10 * 60 * 1000 ? brief(Math.round(ms)) : span(ms);
+
 const twoDigits = number => String(number).padStart(2, "0");
 
 /* The local date and time, as in 2026-11-21 19:38:16. */

@@ -4,14 +4,13 @@
  * Invariant: "No resource is interrupted" is shown only for a complete plan. */
 
 import {el} from "./dom.js";
-import {brief, count, sentence, span} from "./format.js";
-import {isHealthy} from "./status.js";
+import {count, duration, sentence} from "./format.js";
+import {configuredId, isHealthy} from "./status.js";
 import {difference, link, pager, stateMark, table} from "./widgets.js";
 
 const KINDS = ["ends", "pauses", "migrates", "begins"]; /* The worst first. */
 const NOTES_MAX = 5;
 
-const duration = ms => ms < 120 * 1000 ? brief(ms) : span(ms);
 const lengthOf = one => (one.end_ms ?? one.begin_ms) - one.begin_ms;
 const timeOf = one => `${one.measured ? "about" : "at most"} ${duration(lengthOf(one))}`;
 const plansOf = answer => [answer?.plan, answer?.next_plan].filter(Boolean);
@@ -118,9 +117,6 @@ export function previewOf(preview) {
   ];
 }
 
-/* The instances of a clone can change their numbers. */
-const primitiveOf = id => id.replace(/:\d+$/, "");
-
 /* Returns the problem of a service that is not yet as planned, or null. */
 function shortfallOf(service, instances) {
   const isOn = (one, node) => one.nodes.includes(node) && (!service.promotion || one.role === "Promoted");
@@ -138,9 +134,10 @@ export function progressOf(preview) {
   const page = pager(8);
   return status => {
     if (!status) return el("p", {class: "change-verdict warn"}, "The state of the cluster is not known yet.");
-    const instances = new Map(services.map(one => [primitiveOf(one.service), []]));
-    status.resources.forEach(one => instances.get(primitiveOf(one.id))?.push(one));
-    const open = services.map(one => [one.service, shortfallOf(one, instances.get(primitiveOf(one.service)))])
+    /* The instances of a clone can change their numbers. */
+    const instances = new Map(services.map(one => [configuredId(one.service), []]));
+    status.resources.forEach(one => instances.get(configuredId(one.id))?.push(one));
+    const open = services.map(one => [one.service, shortfallOf(one, instances.get(configuredId(one.service)))])
       .filter(([, problem]) => problem);
     const [color, text] = !status.cluster.idle ? ["warn", "The cluster is still carrying out actions …"]
       : open.length ? ["bad",
@@ -149,7 +146,7 @@ export function progressOf(preview) {
     return [
       el("p", {class: `change-verdict ${color}`}, text),
       open.length > 0 && page(open, shown => el("ul", {class: "change-steps"}, shown.map(([id, problem]) =>
-        el("li", null, link(id, "resource", primitiveOf(id)), `: ${problem}`)))),
+        el("li", null, link(id, "resource", configuredId(id)), `: ${problem}`)))),
       status.cluster.idle && status.problems.length > 0 &&
         el("p", null, `The cluster reports ${count(status.problems.length, "problem")}; see the `, link("overview"), "."),
     ];

@@ -78,3 +78,7 @@ export function pager(size = 50) {
 /* A unified diff. */
 export const difference = text => el("pre", {class: "diff", tabindex: 0}, text.replace(/\n$/, "").split("\n").map(line =>
   el("span", {class: {"+": "added", "-": "removed"}[line[0]]}, `${line}\n`)));
+
+/* A list of [term, description]; pairs without a description are left out. */
+export const facts = pairs => el("dl", {class: "facts"},
+  pairs.filter(([, value]) => value).map(([term, value]) => [el("dt", null, term), el("dd", null, value)]));

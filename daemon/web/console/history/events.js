@@ -7,7 +7,7 @@ import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {clock, dateTime} from "../core/format.js";
 import {query, redraw, state} from "../core/state.js";
-import {localNodeOf} from "../core/status.js";
+import {configuredId, localNodeOf} from "../core/status.js";
 import {button, heading, loaded, nodeLink, resourceLink, table} from "../core/widgets.js";
 import {KINDS, eventText, kindName} from "./event.js";
 import {failoverPath, isOver} from "./failover.js";
@@ -26,7 +26,7 @@ const addressOf = filters => `#/events${Object.keys(filters).length ? "?" : ""}$
 function primitivesOf(id) {
   const family = new Set([id]);
   state.status.resources.forEach(one => family.has(one.parent) && family.add(one.id));
-  return [...new Set([...family].map(one => one === id ? id : one.split(":")[0]))];
+  return [...new Set([...family].map(one => one === id ? id : configuredId(one)))];
 }
 
 const utc = (local, offsetMs) => local && (new Date(Date.parse(local) + offsetMs).toJSON() ?? local);

@@ -4,18 +4,15 @@
 
 import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
-import {brief, briefly, clock, span} from "../core/format.js";
+import {briefly, clock, duration} from "../core/format.js";
 import {now, query, state} from "../core/state.js";
 import {failure, pathTo} from "../core/widgets.js";
 
 /* The end of a failover is no event, so views poll until then. */
 const POLL_MS = 1000;
 const OVERVIEW_BARS_MAX = 8;
-const SHORT_MS = 10 * 60 * 1000;
 
 export const isOver = one => Number.isInteger(one.settled_after_ms);
-
-export const duration = ms => ms < SHORT_MS ? brief(Math.round(ms)) : span(ms);
 
 export const elapsedMs = one => isOver(one) ? one.settled_after_ms : Math.max(0, asOf() - one.lost_ms);
 

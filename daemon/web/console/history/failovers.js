@@ -2,9 +2,9 @@
 /* Failovers: the list of the failovers that this node has recorded. */
 
 import {el} from "../core/dom.js";
-import {dateTime} from "../core/format.js";
+import {dateTime, duration} from "../core/format.js";
 import {card, heading, link, loaded, pager, stateMark, table} from "../core/widgets.js";
-import {drawFailover, duration, elapsedMs, failoverPath, failoversQuery, isOver, titleOf} from "./failover.js";
+import {drawFailover, elapsedMs, failoverPath, failoversQuery, isOver, titleOf} from "./failover.js";
 
 const DRAWN_MAX = 3;
 

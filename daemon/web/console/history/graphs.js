@@ -4,12 +4,13 @@
 import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
-import {clock, dateTime} from "../core/format.js";
+import {clock, dateTime, duration} from "../core/format.js";
+import {hasWords} from "../core/lists.js";
 import {query, state} from "../core/state.js";
 import {localNodeOf} from "../core/status.js";
 import {button, card, heading, loaded, nodeLink, pager, table} from "../core/widgets.js";
 import {chart} from "./chart.js";
-import {duration, failoversQuery, isOver, titleOf} from "./failover.js";
+import {failoversQuery, isOver, titleOf} from "./failover.js";
 import {drawNoFailovers, failoversTable} from "./failovers.js";
 
 const REFRESH_MS = 20 * 1000;
@@ -65,7 +66,7 @@ const COLUMNS = {cpu_mean: "CPU mean", cpu_max: "CPU maximum", memory_mean: "Mem
 function drawNodes(load, view) {
   const drawn = view.chosen ?? load.series.map(one => one.node);
   const typed = view.form.values.node ?? "";
-  const nodes = load.nodes.filter(one => one.node.includes(typed)).sort((a, b) =>
+  const nodes = load.nodes.filter(one => hasWords(one.node, typed)).sort((a, b) =>
     load.nodes.length > CHOSEN_MAX && b.cpu_mean - a.cpu_mean || a.node.localeCompare(b.node, "en", {numeric: true}));
   return [
     (load.nodes.length > CHOSEN_MAX || typed) && view.form.field("node", "Find a node",

@@ -2,13 +2,12 @@
 /* Timeline: the page of one failover, while it is in progress and afterwards. */
 
 import {el} from "../core/dom.js";
-import {briefly, dateTime, sentence} from "../core/format.js";
+import {briefly, dateTime, duration, sentence} from "../core/format.js";
 import {state} from "../core/state.js";
-import {card, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, table} from "../core/widgets.js";
-import {facts} from "../operations/filter.js";
+import {card, facts, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, table} from "../core/widgets.js";
 import {eventText, kindName} from "./event.js";
 import {
-  actionText, drawBars, duration, isOver, outcomeOf, planDuring, timelineQuery, titleOf, unrecoveredOf,
+  actionText, drawBars, isOver, outcomeOf, planDuring, timelineQuery, titleOf, unrecoveredOf,
 } from "./failover.js";
 
 const BARS_MAX = 40;

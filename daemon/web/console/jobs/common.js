@@ -17,7 +17,7 @@ export const MARKS = {
   waiting: ["dim", "○", "Pending"],
   held: ["warn", "‖", "Held"],
   ok: ["good", "✓", "Succeeded"],
-  failed: ["bad", "✕", "Failed"],
+  failed: ["bad", "✗", "Failed"],
   lost: ["bad", "?", "Lost"],
   cancelled: ["dim", "–", "Cancelled"],
 };

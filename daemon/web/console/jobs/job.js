@@ -4,10 +4,10 @@
 import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
-import {brief, clock, dateTime, sentence, span} from "../core/format.js";
+import {clock, dateTime, duration, sentence, span} from "../core/format.js";
 import {age} from "../core/state.js";
 import {
-  button, card, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, stateMark, table,
+  button, card, facts, heading, link, linkButton, loaded, nodeLink, pager, resourceLink, stateMark, table,
 } from "../core/widgets.js";
 import {MARKS, isFinished, isOwn, isSuccess, jobControls, jobLink, jobMark, poll, remarkOf, resultOf} from "./common.js";
 import {Output} from "./output.js";
@@ -62,14 +62,13 @@ function drawDetails(job) {
     "Directory": job.folder,
     "Output file": job.output,
   };
-  return card("Details", el("dl", {class: "job-details"}, Object.entries(details).filter(([, value]) => value)
-    .map(([name, value]) => [el("dt", {class: "dim"}, name), el("dd", null, value)])));
+  return card("Details", facts(Object.entries(details)));
 }
 
 function runMark(run) {
   if (!run.how) return stateMark(run.stopping ? ["warn", "■", "Stopping"] : MARKS.running);
   if (isSuccess(run)) return stateMark(MARKS.ok);
-  return stateMark([run.how === "stopped" ? "dim" : "bad", "✕", sentence(resultOf(run))]);
+  return stateMark([run.how === "stopped" ? "dim" : "bad", "✗", sentence(resultOf(run))]);
 }
 
 /* Which task and run the user reads. */
@@ -136,7 +135,7 @@ export default function open({id}) {
     const draw = shown => table("Runs", [isArray ? "Task" : "Attempt", "Node", "Result", "Started", "Duration", "Output"],
       shown.map(run => ({key: run.run, cells: [
         isArray ? run.part : run.tries, run.node && nodeLink(run.node), runMark(run), run.since && clock(run.since),
-        run.ended && run.since ? brief(Math.max(0, Date.parse(run.ended) - Date.parse(run.since))) : age(run.since),
+        run.ended && run.since ? duration(Math.max(0, Date.parse(run.ended) - Date.parse(run.since))) : age(run.since),
         isOwn(job) && button("Show", () => show(run), {"aria-label": `Show task ${run.part}, attempt ${run.tries}`}),
       ]})));
     return job.runs.length + job.ends.length > 0 && card("Runs",

@@ -6,6 +6,7 @@ import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {clock} from "../core/format.js";
+import {hasWords} from "../core/lists.js";
 import {redraw} from "../core/state.js";
 import {button, card, failure, heading, link, linkButton, loaded, pager, table} from "../core/widgets.js";
 import {bar, countsText, isFinished, isOwn, jobControls, jobMark, poll, remarkOf} from "./common.js";
@@ -98,7 +99,7 @@ export default function open({schedule}) {
   let listed = {value: undefined};
 
   const isShown = job => FILTERS[form.values.show](job) &&
-    `${job.id} ${job.name} ${job.user} ${job.queue ?? ""}`.toLowerCase().includes((form.values.text ?? "").trim().toLowerCase());
+    hasWords(`${job.id} ${job.name ?? ""} ${job.user} ${job.queue ?? ""}`, form.values.text);
 
   const drawList = answer => {
     const all = [...new Map([...archive.jobs, ...answer.jobs].map(job => [job.id, job])).values()];
@@ -106,7 +107,7 @@ export default function open({schedule}) {
     return [
       el("section", {class: "card stack", id: "jobs"},
         all.length > 0 && el("div", {class: "row"},
-          form.field("text", "Filter", {type: "search", placeholder: "ID, name or user"}),
+          form.field("text", "Find a job", {type: "search", placeholder: "ID, name or user"}),
           form.field("show", "Show", {choices: Object.keys(FILTERS)})),
         shown.length > 0 ? jobPages(shown, drawJobs) : el("p", {class: "dim"},
           all.length > 0 ? "No job matches. Change the filter to see more."

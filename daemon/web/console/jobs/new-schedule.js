@@ -4,39 +4,30 @@
 import {may} from "../core/access.js";
 import {read} from "../core/api.js";
 import {goAfter, propose} from "../core/change.js";
-import {editConfiguration, findById} from "../core/configuration.js";
+import {editConfiguration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {dateTime, sentence} from "../core/format.js";
 import {query, state} from "../core/state.js";
 import {heading, linkButton} from "../core/widgets.js";
+import {addChild, agentAttributes, checkNewId, freeId, sectionOf, writePair} from "../core/xml.js";
 
 const PARAMETERS = ["when", "command", "user", "timezone", "limit"];
 const TYPING_MS = 300;
 
 function addSchedule(root, values) {
   const id = values.name.trim();
-  const add = (parent, tag, attributes) => {
-    const element = parent.appendChild(root.ownerDocument.createElement(tag));
-    Object.entries(attributes).forEach(([name, value]) => element.setAttribute(name, value));
-    return element;
-  };
-  if (findById(root, id)) throw Object.assign(new Error(`the name ${id} is in use; choose another`), {field: "name"});
-  const primitive = add(root.querySelector("resources"), "primitive", {id, class: "ocf", provider: "muster", type: "schedule"});
-  const addSet = (tag, pairs) => {
-    const set = add(primitive, tag, {id: `${id}-${tag}`});
-    pairs.filter(([, value]) => value).forEach(([name, value]) => add(set, "nvpair", {id: `${id}-${tag}-${name}`, name, value}));
-  };
-  addSet("instance_attributes", PARAMETERS.map(name => [name, values[name]?.trim()]));
-  addSet("meta_attributes", [["critical", "false"]]);
-  add(add(primitive, "operations", {}), "op", {id: `${id}-monitor-30s`, name: "monitor", interval: "30s"});
+  const problem = checkNewId(id, root);
+  if (problem) throw Object.assign(new Error(problem), {field: "name"});
+  const resources = sectionOf(root, "resources") ?? addChild(root, "resources");
+  const primitive = addChild(resources, "primitive", {id, ...agentAttributes("ocf:muster:schedule")});
+  PARAMETERS.forEach(name => writePair(primitive, "instance_attributes", [name], values[name]?.trim() ?? ""));
+  writePair(primitive, "meta_attributes", ["critical"], "false");
+  addChild(addChild(primitive, "operations"), "op", {id: freeId(root, `${id}-monitor-30s`), name: "monitor", interval: "30s"});
 }
 
 const fieldOf = error => error.field ?? /\b(when|command|user|timezone|limit)\b/.exec(error.message)?.[1] ??
   (/time zone/.test(error.message) ? "timezone" : /calendar/.test(error.message) ? "when" : null);
-
-const checkName = text => !/^[A-Za-z_][\w.-]*$/.test(text.trim()) &&
-  "use letters, digits, '_', '.' and '-', and start with a letter";
 
 export default function open() {
   const form = new Form({user: state.me.user});
@@ -69,7 +60,7 @@ export default function open() {
   };
 
   const drawForm = () => form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "schedules")},
-    form.field("name", "Name", {isRequired: true, check: checkName}),
+    form.field("name", "Name", {isRequired: true, check: text => checkNewId(text.trim())}),
     form.field("command", "Command", {isRequired: true, help: "Run by /bin/sh on one node of the cluster."}),
     el("div", {class: "job-fields"},
       form.field("when", "When", {isRequired: true,

@@ -7,6 +7,7 @@ import {propose} from "../core/change.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {clock} from "../core/format.js";
+import {hasWords} from "../core/lists.js";
 import {state} from "../core/state.js";
 import {button, heading, linkButton, loaded, pager, pathTo, resourceLink, stateMark, table} from "../core/widgets.js";
 import {MARKS, jobLink, poll} from "./common.js";
@@ -56,12 +57,12 @@ export default function open() {
   const pages = pager(25);
 
   const draw = ({schedules}) => {
-    const shown = schedules.filter(one => one.name.toLowerCase().includes((form.values.text ?? "").trim().toLowerCase()));
+    const shown = schedules.filter(one => hasWords(one.name, form.values.text));
     if (schedules.length === 0) return el("p", {class: "dim"},
       "There are no schedules. A schedule runs a command at regular times, like cron with failover. ",
       may("new-resource") && "Choose New schedule to create one.");
     return [
-      (schedules.length > 10 || form.values.text) && form.field("text", "Filter", {type: "search"}),
+      (schedules.length > 10 || form.values.text) && form.field("text", "Find a schedule", {type: "search"}),
       shown.length > 0 ? pages(shown, drawSchedules) : el("p", {class: "dim"}, "No schedule matches. Change the filter."),
       el("p", {class: "dim help"},
         "Times are in your browser's time zone. To delete a schedule, disable it first. ",

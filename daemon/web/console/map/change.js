@@ -3,12 +3,13 @@
 
 import {may} from "../core/access.js";
 import {propose} from "../core/change.js";
-import {configuration, editConfiguration, findById} from "../core/configuration.js";
+import {configuration, editConfiguration} from "../core/configuration.js";
 import {openDialog} from "../core/dialog.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {state} from "../core/state.js";
 import {button, link, loaded} from "../core/widgets.js";
+import {addChild, checkNewId, freeId, requireNewId, sectionOf} from "../core/xml.js";
 import {describe} from "./describe.js";
 import {relationsOf} from "./relations.js";
 
@@ -90,20 +91,11 @@ const TYPES = {
 
 const isComplete = ({type, resource, node, other}) => resource && (type === "location" ? node : other);
 
-function proposedId(root, values) {
-  const base = TYPES[values.type].name(values).replace(/[^\w.-]/g, "-");
-  let id = base;
-  for (let number = 2; findById(root, id); number++) id = `${base}-${number}`;
-  return id;
-}
+const proposedId = (root, values) => freeId(root, TYPES[values.type].name(values));
 
 function addConstraint(root, values, id) {
-  const create = tag => root.ownerDocument.createElement(tag);
-  const element = create(`rsc_${values.type}`);
-  for (const [name, value] of Object.entries({id, ...TYPES[values.type].attributes(values)})) {
-    if (value) element.setAttribute(name, value);
-  }
-  (root.querySelector("constraints") ?? root.appendChild(create("constraints"))).append(element);
+  const attributes = Object.entries({id, ...TYPES[values.type].attributes(values)}).filter(([, value]) => value);
+  addChild(sectionOf(root, "constraints") ?? addChild(root, "constraints"), `rsc_${values.type}`, Object.fromEntries(attributes));
 }
 
 /* The words of the list, so that a constraint reads the same before and after it is created. */
@@ -116,7 +108,7 @@ function describeDraft(root, values) {
 async function submit(form, dialog, id) {
   const values = {...form.values};
   const request = editConfiguration(root => {
-    if (findById(root, id)) throw new Error(`the ID "${id}" already exists; choose another ID`);
+    requireNewId(id, root);
     addConstraint(root, values, id);
   });
   const options = {message: `add constraint ${id}`, onRejected: error => form.reject(error.message)};
@@ -133,9 +125,7 @@ function drawForm(form, dialog, root) {
     form.field("type", "Type", {choices: types.map(([name, {label}]) => [name, label]),
                                 onChange: type => Object.assign(values, TYPES[type].initial)}),
     el("div", {class: "stack", key: values.type}, TYPES[values.type].fields(form, [...relationsOf(root).tops.keys()])),
-    form.field("id", "ID", {placeholder: id, check: text => !/^[A-Za-z_][\w.-]*$/.test(text)
-      ? "an ID starts with a letter, and contains only letters, digits, \"-\", \"_\" and \".\""
-      : findById(root, text) && `the ID "${text}" already exists; choose another ID`}),
+    form.field("id", "ID", {placeholder: id, check: text => checkNewId(text, root)}),
     el("p", {id: "meaning", class: "map-meaning", role: "status"},
       id ? describeDraft(root, values) : "Fill in the fields to see what the constraint means."),
     may("configuration") && el("p", {class: "dim help"},

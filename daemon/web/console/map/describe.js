@@ -4,7 +4,8 @@
  * The words explain the main effect; the crm text beside them is the complete definition. */
 
 import {briefly} from "../core/format.js";
-import {childrenOf, isFalse, roleOf, scoreOf} from "./relations.js";
+import {childrenOf} from "../core/xml.js";
+import {isFalse, roleOf, scoreOf} from "./relations.js";
 
 const COMPARISONS = {eq: "is", ne: "is not", lt: "is less than", gt: "is greater than", lte: "is at most",
                      gte: "is at least", defined: "is defined", not_defined: "is not defined"};

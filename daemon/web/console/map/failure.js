@@ -5,7 +5,7 @@
 
 import {read} from "../core/api.js";
 import {el} from "../core/dom.js";
-import {brief, briefly, count, sentence} from "../core/format.js";
+import {briefly, count, duration, sentence} from "../core/format.js";
 import {invalidate, query, state} from "../core/state.js";
 import {failure, link, stateMark} from "../core/widgets.js";
 import {isDevice} from "./scene.js";
@@ -45,7 +45,7 @@ export function predict(fields) {
           isUnsettled: steps.length > 1 && steps[0].outcomes.length > 0};
 }
 
-const durationOf = ({downtime_ms: ms, measured}) => `${measured ? "about" : "at most"} ${brief(ms)}`;
+const durationOf = ({downtime_ms: ms, measured}) => `${measured ? "about" : "at most"} ${duration(ms)}`;
 
 function downtimeOf(one) {
   if (one.downtime_ms === undefined) return null;

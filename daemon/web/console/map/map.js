@@ -7,6 +7,7 @@ import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {drawNow, state} from "../core/state.js";
+import {configuredId} from "../core/status.js";
 import {card, heading, loaded, pathTo, stateMark} from "../core/widgets.js";
 import {addButton} from "./change.js";
 import {predict} from "./failure.js";
@@ -14,7 +15,7 @@ import {dependencies} from "./graph.js";
 import {drawPanel} from "./panel.js";
 import {placement} from "./placement.js";
 import {relationsOf} from "./relations.js";
-import {baseOf, findItems, leavesOf, sceneOf} from "./scene.js";
+import {findItems, leavesOf, sceneOf} from "./scene.js";
 
 const CANDIDATES_MAX = 100;
 const STATES = [["good", "●", "started"], ["good", "◉", "promoted"], ["warn", "◌", "changing"], ["warn", "○", "stopped"],
@@ -31,7 +32,7 @@ function resolve(scene, selection, form) {
   const victim = candidates.find(leaf => leaf.one.id === form.values.victim) ?? candidates[0];
   const failing = node?.online && !node.unclean ? node.name : null;
   const prediction = failing ? predict({node: failing})
-    : victim && predict({resource: `${baseOf(victim.one.id)}@${victim.one.nodes[0]}`});
+    : victim && predict({resource: `${configuredId(victim.one.id)}@${victim.one.nodes[0]}`});
   form.values.victim = victim?.one.id;
   return {node, items, selected, candidates, victim, failing, prediction, outcomes: prediction?.outcomes ?? new Map()};
 }

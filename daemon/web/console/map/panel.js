@@ -3,13 +3,13 @@
 
 import {el} from "../core/dom.js";
 import {briefly, sentence} from "../core/format.js";
-import {nodeState, noteOf} from "../core/status.js";
+import {configuredId, nodeState, noteOf} from "../core/status.js";
 import {button, linkButton, pathTo, stateMark} from "../core/widgets.js";
 import {addButton, removeButton} from "./change.js";
 import {describe} from "./describe.js";
 import {drawPrediction} from "./failure.js";
 import {constraintsOf, relationsOf} from "./relations.js";
-import {baseOf, kindOf, markOf} from "./scene.js";
+import {kindOf, markOf} from "./scene.js";
 
 const CONSTRAINTS_MAX = 8;
 
@@ -41,7 +41,7 @@ function drawNode(view, node) {
 
 function drawResource(view, [item, ...others]) {
   const {one} = item;
-  const id = baseOf(one.id);
+  const id = configuredId(one.id);
   const {candidates, victim} = view;
   /* A constraint can name a member of a group, but not an instance of a clone or bundle. */
   const constrained = item.top.one.kind === "group" ? id : item.top.one.id;

@@ -6,14 +6,14 @@
  * in the order of dependence: each set depends on the one before it, and so does each member of a
  * sequential set. 'names' are the resources that it mentions, with tags and templates expanded. */
 
+import {childrenOf} from "../core/xml.js";
+
 const TYPES = {rsc_location: "location", rsc_order: "order", rsc_colocation: "colocation", rsc_ticket: "ticket"};
 const ROLES = {master: "promoted", slave: "unpromoted", started: ""};
 const INFINITY = 1000000;
 const cache = new WeakMap();
 
 export const isFalse = text => /^(false|no|n|off|0)$/i.test(text ?? "");
-
-export const childrenOf = (element, tag) => [...element.children].filter(child => child.tagName === tag);
 
 export function scoreOf(text) {
   const score = Number((text ?? "0").replace(/inf(inity)?/i, INFINITY));

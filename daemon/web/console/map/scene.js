@@ -3,13 +3,11 @@
  *
  * An item is an entry of treeOf(); a leaf is an item that is one instance of a primitive. */
 
-import {isFenceDevice, stateOf, tallyOf, treeOf} from "../core/status.js";
+import {groupBy} from "../core/lists.js";
+import {configuredId, isFenceDevice, stateOf, tallyOf, treeOf} from "../core/status.js";
 
 export const NOWHERE = "";
 const cache = new WeakMap();
-
-/* The configured resource of an instance such as "db:1". */
-export const baseOf = id => id.replace(/:\d+$/, "");
 
 export const leavesOf = item => item.below.length ? item.below.flatMap(leavesOf) : [item];
 
@@ -45,13 +43,9 @@ export function sceneOf(status) {
 
 /* Returns the items that a name stands for: a resource that is cloned has one for each instance. */
 export const findItems = (scene, id) =>
-  scene.items.has(id) ? [scene.items.get(id)] : [...scene.items.values()].filter(item => baseOf(item.one.id) === id);
+  scene.items.has(id) ? [scene.items.get(id)] : [...scene.items.values()].filter(item => configuredId(item.one.id) === id);
 
 export const isDevice = item => isFenceDevice(item.one);
 
 /* Returns a Map from each top item to those of 'leaves' that belong to it. */
-export function byTop(leaves) {
-  const tops = new Map();
-  leaves.forEach(leaf => append(tops, leaf.top, leaf));
-  return tops;
-}
+export const byTop = leaves => groupBy(leaves, leaf => leaf.top);

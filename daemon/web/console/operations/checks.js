@@ -8,10 +8,11 @@
 import {read} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {briefly, clock, count, sentence} from "../core/format.js";
+import {groupBy} from "../core/lists.js";
 import {age, invalidate, now, query, state} from "../core/state.js";
 import {isRemote} from "../core/status.js";
 import {button, card, failure, heading, link, pager, stateMark} from "../core/widgets.js";
-import {folds, groupBy} from "../overview/fold.js";
+import {folds} from "../overview/fold.js";
 
 const PAGE_SIZE = 15;
 const REASONS_MAX = 5;

@@ -4,6 +4,7 @@
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {count} from "../core/format.js";
+import {hasWords} from "../core/lists.js";
 import {pager, table} from "../core/widgets.js";
 
 /* Returns a function that draws a list of items.
@@ -17,9 +18,7 @@ export function filteredTable({noun, columns, filters, textOf, rowOf}) {
   let page = pager();
   const onChange = () => { page = pager(); };
   return items => {
-    const words = form.values.search.toLowerCase().split(/\s+/).filter(word => word);
-    const found = items.filter(filters[form.values.filter])
-      .filter(item => words.every(word => textOf(item).toLowerCase().includes(word)));
+    const found = items.filter(filters[form.values.filter]).filter(item => hasWords(textOf(item), form.values.search));
     return el("section", {class: "card stack ops-table"},
       el("div", {class: "row ops-filter"},
         form.field("search", `Find a ${noun}`, {type: "search", onChange}),
@@ -30,7 +29,3 @@ export function filteredTable({noun, columns, filters, textOf, rowOf}) {
       found.length > 0 && page(found, shown => table(`List of ${noun}s`, columns, shown.map(rowOf))));
   };
 }
-
-/* A list of [term, description]; pairs without a description are left out. */
-export const facts = pairs => el("dl", {class: "ops-facts"},
-  pairs.filter(([, value]) => value).map(([term, value]) => [el("dt", null, term), el("dd", null, value)]));

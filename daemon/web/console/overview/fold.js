@@ -17,17 +17,6 @@ export function folds() {
   }, el("summary", null, summary), opened.has(key) && draw());
 }
 
-/* Returns a Map from each key to its items. */
-export function groupBy(items, keyOf) {
-  const groups = new Map();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key).push(item);
-  }
-  return groups;
-}
-
 /* The first 'limit' items as list items, and a link to the view that has all. */
 export const firstOf = (items, limit, draw, href) => [
   items.slice(0, limit).map(one => draw(one)),

@@ -3,10 +3,11 @@
 
 import {el} from "../core/dom.js";
 import {count} from "../core/format.js";
+import {groupBy} from "../core/lists.js";
 import {age, state} from "../core/state.js";
 import {isRemote, nodeState} from "../core/status.js";
 import {nodeLink, stateMark} from "../core/widgets.js";
-import {firstOf, groupBy} from "./fold.js";
+import {firstOf} from "./fold.js";
 
 const CARDS_MAX = 8; /* Of members, and again of other nodes. */
 const NAMES_MAX = 60;

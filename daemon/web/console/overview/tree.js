@@ -3,10 +3,11 @@
 
 import {el} from "../core/dom.js";
 import {briefly} from "../core/format.js";
+import {groupBy} from "../core/lists.js";
 import {age, state} from "../core/state.js";
 import {isHealthy, isRemote, noteOf, placesOf, stateOf, tallyOf} from "../core/status.js";
 import {pathTo, resourceLink, stateMark} from "../core/widgets.js";
-import {firstOf, groupBy} from "./fold.js";
+import {firstOf} from "./fold.js";
 import {crowdedOf} from "./nodes.js";
 
 const UNFOLDED_MAX = 14; /* More healthy resources are folded by node. */

@@ -5,11 +5,11 @@ import {may} from "../core/access.js";
 import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {button, card, link, linkButton, loaded, resourceLink, table} from "../core/widgets.js";
+import {agentOf, findResource, hasIndirectPairs, isClone, isTopLevel, membersOf, readPairs} from "../core/xml.js";
 import {agentMetadata, isFenceAgent} from "./metadata.js";
 import {furtherSettings, operationsOf} from "./operations.js";
 import {HIDDEN} from "./settings.js";
 import {clone, dissolve, group, remove} from "./structure.js";
-import {agentOf, findResource, hasIndirectPairs, isClone, isTopLevel, membersOf, readPairs} from "./xml.js";
 
 const COLUMNS = ["name", "interval", "timeout"];
 
@@ -18,7 +18,7 @@ export function drawPairs(owner, tag, isSecret = () => false) {
   const pairs = [...readPairs(owner, tag)];
   const isIndirect = hasIndirectPairs(owner, tag);
   return (pairs.length > 0 || isIndirect) && [
-    el("dl", {class: "resource-pairs"}, pairs.map(([name, value]) => [el("dt", null, name),
+    el("dl", {class: "facts resource-pairs"}, pairs.map(([name, value]) => [el("dt", null, name),
       el("dd", null, value === HIDDEN || isSecret(name) ? el("span", {class: "dim"}, "hidden") : el("code", null, value))])),
     isIndirect && el("p", {class: "dim"}, "Further values come from rules or shared sets; see the ", link("text", "editor"), "."),
   ];

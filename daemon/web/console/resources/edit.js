@@ -7,11 +7,11 @@ import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {state} from "../core/state.js";
 import {heading, link, linkButton} from "../core/widgets.js";
+import {agentOf, findResource, membersOf} from "../core/xml.js";
 import {allLoaded, editor, notPermitted} from "./editing.js";
 import {Members} from "./members.js";
 import {agentMetadata, optionTable} from "./metadata.js";
 import {descriptionPart, drawAgent, metaPart, primitiveParts, titled} from "./parts.js";
-import {agentOf, findResource, membersOf} from "./xml.js";
 
 const KINDS = {primitive: "Resource", group: "Group", clone: "Clone", master: "Clone", bundle: "Bundle"};
 

@@ -7,12 +7,13 @@
  * Invariant: a change is refused if its object differs from the one that the form was opened on. */
 
 import {propose} from "../core/change.js";
-import {editConfiguration, findById} from "../core/configuration.js";
+import {editConfiguration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {briefly} from "../core/format.js";
 import {redraw} from "../core/state.js";
 import {button, card, loaded} from "../core/widgets.js";
+import {checkNewId} from "../core/xml.js";
 
 export const SUBMIT = "Preview";
 
@@ -29,11 +30,8 @@ export const drawSharers = ids => ids.length > 0 &&
   el("p", {class: "warn"}, `These settings are shared: a change here can also change ${briefly(ids)}.`);
 
 /* The field for the ID of a new object. */
-export const nameField = (form, root, label = "Name") => form.field("id", label, {
-  isRequired: true,
-  check: id => !/^[\p{L}_][\p{L}\p{N}_.-]*$/u.test(id) ? 'use a letter or "_", followed by letters, digits, "_", "-" or "."'
-    : findById(root, id) && `"${id}" already exists; choose another name`,
-});
+export const nameField = (form, root, label = "Name") =>
+  form.field("id", label, {isRequired: true, check: id => checkNewId(id, root)});
 
 /* Shows a rejection at the changed field that it names, or else for the whole form. */
 export function showRejection(form, error, changes) {

@@ -5,8 +5,9 @@ import {may, unlessHidden} from "../core/access.js";
 import {read} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {brief, briefly, dateTime, sentence} from "../core/format.js";
+import {groupBy} from "../core/lists.js";
 import {query, state} from "../core/state.js";
-import {isFenceDevice, noteOf, stateOf, tallyOf} from "../core/status.js";
+import {configuredId, isFenceDevice, noteOf, stateOf, tallyOf} from "../core/status.js";
 import {button, card, failure, heading, link, linkButton, nodeLink, pager, pathTo, resourceLink, stateMark,
         table} from "../core/widgets.js";
 import {testFencing} from "./fence-test.js";
@@ -86,11 +87,7 @@ export default () => {
   const page = pager();
   return () => {
     const {cluster, resources, fencing = []} = state.status;
-    const devices = new Map();
-    for (const one of resources.filter(isFenceDevice)) {
-      const id = one.id.replace(/:\d+$/, "");
-      devices.set(id, [...devices.get(id) ?? [], one]);
-    }
+    const devices = groupBy(resources.filter(isFenceDevice), one => configuredId(one.id));
     const configured = query("fence-devices", () => read("fence-devices"), {refresh: "revision"});
     const mayTest = may("fence-check");
     return [

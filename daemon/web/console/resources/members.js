@@ -4,8 +4,8 @@
 import {el} from "../core/dom.js";
 import {drawNow} from "../core/state.js";
 import {button} from "../core/widgets.js";
+import {agentOf, childrenOf, findResource, isTopLevel, membersOf, sectionOf} from "../core/xml.js";
 import {isFenceAgent} from "./metadata.js";
-import {agentOf, childrenOf, findResource, isTopLevel, membersOf, sectionOf} from "./xml.js";
 
 export class Members {
   constructor(form, root, ids) {

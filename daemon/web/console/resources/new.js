@@ -8,11 +8,11 @@ import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {drawNow, state} from "../core/state.js";
 import {button, card, heading, linkButton} from "../core/widgets.js";
+import {addChild, agentAttributes, findResource, freeId, sectionOf, writePair} from "../core/xml.js";
 import {agentChooser} from "./agents.js";
 import {SUBMIT, allLoaded, drawParts, nameField, notPermitted, proposeEdit} from "./editing.js";
 import {advisedOperations, agentMetadata, canPromote, isFenceAgent, optionTable} from "./metadata.js";
 import {descriptionPart, drawAgent, metaPart, primitiveParts} from "./parts.js";
-import {addChild, agentAttributes, findResource, freeId, sectionOf, writePair} from "./xml.js";
 
 export const CLONE_MODES = [["clone", "On every node (clone)"], ["promotable", "On every node, one promoted (promotable clone)"]];
 

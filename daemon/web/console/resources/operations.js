@@ -5,9 +5,9 @@
 
 import {el} from "../core/dom.js";
 import {button} from "../core/widgets.js";
+import {addChild, childrenOf, freeId, setAttribute, sharersOf} from "../core/xml.js";
 import {drawSharers} from "./editing.js";
 import {controlOf} from "./settings.js";
-import {addChild, childrenOf, freeId, setAttribute, sharersOf} from "./xml.js";
 
 const COLUMNS = {name: "Action", interval: "Interval", timeout: "Timeout", role: "Role", "on-fail": "On failure"};
 const NAMES = Object.keys(COLUMNS);

@@ -5,12 +5,12 @@ import {may, unlessHidden} from "../core/access.js";
 import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {card, heading} from "../core/widgets.js";
+import {addChild, sectionOf} from "../core/xml.js";
 import {drawPairs} from "./definition.js";
 import {allLoaded, editor, notPermitted} from "./editing.js";
 import {optionTable} from "./metadata.js";
 import {titled} from "./parts.js";
 import {Settings} from "./settings.js";
-import {addChild, sectionOf} from "./xml.js";
 
 const SECTIONS = [
   {title: "Cluster options", section: "crm_config", tag: "cluster_property_set", scope: "cluster", noun: "cluster option",

@@ -3,10 +3,10 @@
 
 import {el} from "../core/dom.js";
 import {failure} from "../core/widgets.js";
+import {isClone, readPairs, sectionOf, setAttribute} from "../core/xml.js";
 import {isFenceAgent} from "./metadata.js";
 import {Operations} from "./operations.js";
 import {Settings} from "./settings.js";
-import {isClone, readPairs, sectionOf, setAttribute} from "./xml.js";
 
 const FIRST_COUNT = 4;
 const TARGETS_FIRST = ["pcmk_host_map", "pcmk_host_list", "pcmk_delay_base", "pcmk_delay_max"];

@@ -5,9 +5,10 @@
 
 import {el} from "../core/dom.js";
 import {count} from "../core/format.js";
+import {hasWords} from "../core/lists.js";
 import {button, link} from "../core/widgets.js";
+import {hasIndirectPairs, readPairs, sharersOf, writePair} from "../core/xml.js";
 import {drawSharers} from "./editing.js";
-import {hasIndirectPairs, readPairs, sharersOf, writePair} from "./xml.js";
 
 /* What the cluster sends in place of a secret that the user may not read. */
 export const HIDDEN = "[removed]";
@@ -103,10 +104,9 @@ export class Settings {
 
   drawFold(entries, hasFirst) {
     const key = `${this.key} filter`;
-    const wanted = (this.form.values[key] ?? "").toLowerCase();
     /* A changed field stays, so that a rejection can mark it. */
     const shown = entries.filter(one => this.isChanged(one) ||
-      `${one.setting.name} ${one.setting.oldName ?? ""} ${one.setting.help ?? ""}`.toLowerCase().includes(wanted));
+      hasWords(`${one.setting.name} ${one.setting.oldName ?? ""} ${one.setting.help ?? ""}`, this.form.values[key]));
     return el("details", {class: "resource-fold"},
       el("summary", null, hasFirst ? `More ${this.noun}s` : `Show ${this.noun}s`),
       el("div", {class: "stack"},

@@ -5,15 +5,15 @@
  * constraints that refer to the resources. */
 
 import {goAfter, propose} from "../core/change.js";
-import {fetchConfiguration, findById} from "../core/configuration.js";
+import {fetchConfiguration} from "../core/configuration.js";
 import {openDialog} from "../core/dialog.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
+import {agentOf, freeId, isClone, membersOf, requireNewId} from "../core/xml.js";
 import {SUBMIT, allLoaded, nameField, showRejection} from "./editing.js";
 import {Members} from "./members.js";
 import {agentMetadata, canPromote, isFenceAgent} from "./metadata.js";
 import {CLONE_MODES} from "./new.js";
-import {agentOf, freeId, isClone, membersOf} from "./xml.js";
 
 /* Opens a form that creates the container form.values.id with the statement that the form composes. */
 function containerDialog(title, {root}, form, drawFields) {
@@ -23,7 +23,7 @@ function containerDialog(title, {root}, form, drawFields) {
     /* An update would replace a container that another user has created since the form was opened. */
     const request = async () => {
       const latest = await fetchConfiguration();
-      if (findById(latest.root, id)) throw new Error(`the ID "${id}" already exists; choose another`);
+      requireNewId(id, latest.root);
       return {do: "update", text, revision: latest.revision};
     };
     const result = await propose(title, request, {message: title, onRejected});

@@ -3,7 +3,8 @@
  *
  * Invariant: a set with a rule, and whatever is an id-ref, is neither read nor changed. */
 
-import {findById} from "../core/configuration.js";
+import {findById} from "./configuration.js";
+import {configuredId} from "./status.js";
 
 const RESOURCES = ["primitive", "group", "clone", "master", "bundle"];
 
@@ -20,7 +21,7 @@ export const isTopLevel = element => element.parentElement.tagName === "resource
 /* 'id' can be that of a clone instance, such as "web:1". */
 export function findResource(root, id) {
   const section = sectionOf(root, "resources");
-  const found = section && (findById(section, id) ?? findById(section, id.replace(/:\d+$/, "")));
+  const found = section && (findById(section, id) ?? findById(section, configuredId(id)));
   return RESOURCES.includes(found?.tagName) ? found : null;
 }
 
@@ -42,6 +43,16 @@ export function freeId(element, wanted) {
   let id = base;
   for (let i = 2; findById(element.ownerDocument, id); i++) id = `${base}-${i}`;
   return id;
+}
+
+/* Returns why 'id' cannot be the ID of a new object, or nothing. Without 'root', only the form is checked. */
+export const checkNewId = (id, root) => !/^[\p{L}_][\p{L}\p{N}_.-]*$/u.test(id)
+  ? 'use a letter or "_", followed by letters, digits, "_", "-" or "."'
+  : root && findById(root, id) && `the ID "${id}" already exists; choose another`;
+
+export function requireNewId(id, root) {
+  const problem = checkNewId(id, root);
+  if (problem) throw new Error(problem);
 }
 
 export function addChild(parent, tag, attributes = {}, before = null) {
