@@ -211,6 +211,33 @@ START_TEST(hidden_objects_survive_a_change)
 }
 END_TEST
 
+/* Each secret that is restored becomes a change of the text that the client has seen. */
+START_TEST(many_secrets_do_not_multiply_the_cost_of_a_change)
+{
+    enum { COUNT = 200, COPIES_MAX = 100 };
+    const char *resources[2] = {"", ""};
+    const char *xml;
+    size_t used;
+
+    for (unsigned i = 0; i < 2 * COUNT; i++) {
+        resources[i % 2] = mu_text_make(
+            &arena,
+            "%s<primitive id='r%u' class='ocf' provider='heartbeat' type='Dummy'>"
+            "<instance_attributes id='s%u'><nvpair id='p%u' name='password' value='%s'/>"
+            "</instance_attributes></primitive>",
+            resources[i % 2], i / 2, i / 2, i / 2, i % 2 ? "[removed]" : "secret");
+    }
+    xml = config_make(true, mu_text_make(&arena, DUMMY("web") "%s", resources[0]));
+    ck_assert_int_eq(mu_state_set_config(
+                         &state, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, &err),
+                     0);
+    used = arena.used;
+    ck_assert_int_eq(
+        authorize_config(&webmaster, mu_text_make(&arena, STOPPED_WEB "%s", resources[1])), 0);
+    ck_assert_uint_lt(arena.used - used, COPIES_MAX * strlen(xml));
+}
+END_TEST
+
 START_TEST(a_change_outside_the_role_is_denied)
 {
     configure(true);
@@ -491,6 +518,7 @@ main(void)
     tcase_add_loop_test(tcase, permissions_predict_the_authorization, 0,
                         (int)(sizeof(grants) / sizeof(grants[0])));
     tcase_add_test(tcase, hidden_objects_survive_a_change);
+    tcase_add_test(tcase, many_secrets_do_not_multiply_the_cost_of_a_change);
     tcase_add_test(tcase, a_change_outside_the_role_is_denied);
     tcase_add_test(tcase, a_reader_cannot_get_the_raw_state);
     tcase_add_test(tcase, jobs_belong_to_their_owner_and_root);

@@ -21,8 +21,8 @@ struct step {
 };
 
 static int
-element_find(struct mu_arena *arena, struct mu_doc *doc, struct step *step,
-             struct mu_errbuf *err)
+element_find(struct mu_arena *arena, struct mu_doc *doc, struct mu_doc_path_finder *finder,
+             struct step *step, struct mu_errbuf *err)
 {
     const struct mu_doc_element *change = step->change;
     const char *path = mu_doc_get(change, "path");
@@ -33,7 +33,7 @@ element_find(struct mu_arena *arena, struct mu_doc *doc, struct step *step,
     if (step->is_comment) {
         path = mu_arena_strndup(arena, path, (size_t)(last - path));
     }
-    if (!path || mu_doc_path_find(doc, path, arena, &found, err) < 0) {
+    if (!path || mu_doc_path_finder_run(finder, path, arena, &found, err) < 0) {
         mu_errbuf_set(err,
                       "a change in the patch has a missing or invalid \"path\" "
                       "attribute");
@@ -178,6 +178,7 @@ apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
       bool is_exact, struct mu_errbuf *err)
 {
     const struct mu_doc_element *root = mu_doc_root(patch);
+    struct mu_doc_path_finder finder = {.doc = doc};
     struct step *steps;
     size_t count = 0;
     int rc = 0;
@@ -203,8 +204,9 @@ apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
         step->change = change;
         step->number = count++;
         step->is_exact = is_exact;
-        rc = element_find(arena, doc, step, err);
+        rc = element_find(arena, doc, &finder, step, err);
     }
+    mu_doc_path_finder_done(&finder);
     for (size_t i = 0; i < count && rc == 0; i++) {
         rc = steps[i].element ? step_apply(doc, &steps[i], err) : 0;
     }

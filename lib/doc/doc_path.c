@@ -96,12 +96,21 @@ take(struct mu_arena *arena, const xmlNodeSet *nodes, const xmlDoc *tree,
     }
 }
 
-int
-mu_doc_path_find(const struct mu_doc *doc, const char *path,
-                 struct mu_arena *arena, struct mu_doc_path *ret_found,
-                 struct mu_errbuf *err)
+static xmlDoc *
+tree_get(struct mu_doc_path_finder *finder, struct mu_arena *arena)
 {
-    xmlDoc *tree = strlen(path) <= PATH_SIZE_MAX ? tree_make(doc, arena) : NULL;
+    if (!finder->tree) {
+        finder->tree = tree_make(finder->doc, arena);
+    }
+    return finder->tree;
+}
+
+int
+mu_doc_path_finder_run(struct mu_doc_path_finder *finder, const char *path,
+                       struct mu_arena *arena, struct mu_doc_path *ret_found,
+                       struct mu_errbuf *err)
+{
+    xmlDoc *tree = strlen(path) <= PATH_SIZE_MAX ? tree_get(finder, arena) : NULL;
     xmlXPathContext *context = tree ? xmlXPathNewContext(tree) : NULL;
     xmlXPathObject *object = NULL;
     int error = -EBADMSG;
@@ -132,6 +141,24 @@ mu_doc_path_find(const struct mu_doc *doc, const char *path,
     }
     xmlXPathFreeObject(object);
     xmlXPathFreeContext(context);
-    xmlFreeDoc(tree);
+    return error;
+}
+
+void
+mu_doc_path_finder_done(struct mu_doc_path_finder *finder)
+{
+    xmlFreeDoc(finder->tree);
+    finder->tree = NULL;
+}
+
+int
+mu_doc_path_find(const struct mu_doc *doc, const char *path,
+                 struct mu_arena *arena, struct mu_doc_path *ret_found,
+                 struct mu_errbuf *err)
+{
+    struct mu_doc_path_finder finder = {.doc = doc};
+    int error = mu_doc_path_finder_run(&finder, path, arena, ret_found, err);
+
+    mu_doc_path_finder_done(&finder);
     return error;
 }

@@ -24,4 +24,17 @@ MU_NODISCARD int mu_doc_path_find(const struct mu_doc *doc, const char *path,
                                   struct mu_doc_path *ret_found,
                                   struct mu_errbuf *err);
 
+/* For many searches in a document that does not change meanwhile. Set 'doc', and zero the rest. */
+struct mu_doc_path_finder {
+    const struct mu_doc *doc;
+    void *tree; /* The copy that libxml2 searches; the first search creates it. */
+};
+
+/* As mu_doc_path_find(), without copying the document again. */
+MU_NODISCARD int mu_doc_path_finder_run(struct mu_doc_path_finder *finder, const char *path,
+                                        struct mu_arena *arena, struct mu_doc_path *ret_found,
+                                        struct mu_errbuf *err);
+
+void mu_doc_path_finder_done(struct mu_doc_path_finder *finder);
+
 #endif /* MU_DOC_DOC_PATH_H */
