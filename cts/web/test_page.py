@@ -24,10 +24,11 @@ RESOURCES_COUNT = 1000
 MEMORY_KIB_MAX = 16 * 1024
 WHY = [{"instance": "cache", "role": "Started", "node": "alpha",
         "sentence": "runs on alpha because it runs there", "nodes": []}]
-PLAN = {"plan": {"actions": [{"task": "stop", "resource": "cache", "node": "alpha",
+PLAN = {"plan": {"actions": [{"id": 0, "after": [], "task": "stop", "resource": "cache", "node": "alpha",
                               "interval": 0, "cause": "an operator moves it"}],
-                 "services": [{"text": "cache: down for 2 s (alpha to beta)"}],
-                 "warnings": []}, "alarm": "after it no node may be lost"}
+                 "services": [{"service": "cache", "kind": "pauses", "from": "alpha", "to": "beta",
+                               "begin_ms": 0, "end_ms": 2000, "measured": True}],
+                 "warnings": [], "stopped": []}, "alarm": "after it no node may be lost"}
 ROWS = """[...document.querySelectorAll("%s .service")].map(row =>
     [row.querySelector(".name").innerText, row.querySelector(".state").lastChild.data])"""
 
@@ -101,7 +102,7 @@ class Page(unittest.TestCase):
         del cluster.answers["permissions"]
         browser.choose("Move")
         browser.choose("Preview")
-        browser.wait_text("#plan", "cache: down for 2 s")
+        browser.wait_text("#plan", "down for about 2.0 s")
         browser.wait_text("#plan", "After it no node may be lost")
         browser.focus("button", "Apply")
         self.assertEqual([one["preview"] for one in cluster.asked if one["do"] == "move"],
