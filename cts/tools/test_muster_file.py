@@ -378,6 +378,8 @@ class Secrets(OnFile):
         shown = self.good("-F", "resource", "param", "db", "set", "password",
                           "tops3cret", "--dry-run")
         self.assertIn("password=[removed]", shown)
+        self.assertRegex(shown, r"(?m)^\+ .*password=.*# a hidden value differs$")
+        self.assertNotIn("hidden value", self.good("-F", "resource", "param", "db", "set", "port", "2", "--dry-run"))
         self.assertNotIn("hunter2", shown)
         self.assertNotIn("tops3cret", shown)
         self.assertIn("password=hunter2", self.good("configure", "show"))

@@ -10,6 +10,7 @@
 #include "doc/doc_stream.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "model/names.h"
 #include "sched/sched.h"
 #include "show/show.h"
 #include "tools/common/audit_run.h"
@@ -295,6 +296,23 @@ has_line(const struct paragraph *paragraph, const char *line, size_t size)
     return false;
 }
 
+/* Tells whether 'other' has a line that looks like 'shown' once its secrets are removed. */
+static bool
+has_scrubbed_line(struct mu_arena *arena, const struct paragraph *other, const char *shown)
+{
+    struct mu_scrub scrub = {.arena = arena};
+    struct mu_text_buffer text;
+
+    if (!other || !strstr(shown, MU_NAMES_HIDDEN)) {
+        return false;
+    }
+    mu_text_buffer_init(&text, arena);
+    mu_scrub_text(&scrub, "", other->text, other->size, &text);
+    return text.data &&
+           has_line(&(struct paragraph){.text = text.data, .size = strlen(text.data)}, shown,
+                    strlen(shown));
+}
+
 /* Writes the lines of 'from' that 'other' does not have; its head always. What
  * changes is shown to colleagues: of a secret only that it does. */
 static void
@@ -322,6 +340,10 @@ write_lines(const struct mu_tool *tool, const struct paragraph *from,
             mu_text_buffer_init(&line, text->arena);
             mu_text_buffer_add(&line, "%c ", is_common ? ' ' : sign);
             mu_scrub_text(&scrub, "", at, size, &line);
+            if (!is_common && sign == '+' &&
+                has_scrubbed_line(text->arena, other, line.data + strlen("+ "))) {
+                mu_text_buffer_add(&line, "  # a hidden value differs");
+            }
             mu_table_paint(tool->is_color,
                            is_common     ? MU_TABLE_PLAIN
                            : sign == '-' ? MU_TABLE_RED
