@@ -592,6 +592,18 @@ is_connecting(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return false;
 }
 
+/* Tells whether the plan clears a failure. Only the next plan can start what it has blocked. */
+static bool
+is_clearing(const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (plan->actions[i].task == MU_TASK_CLEAR_FAILCOUNT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 has_news(const struct mu_tool *tool, const struct mu_plan *plan)
 {
@@ -690,8 +702,8 @@ downtimes_join_json(struct mu_arena *arena, const struct mu_snapshot *const snap
     return services;
 }
 
-/* Adds 'plan', and the plan that follows when the cluster reverts the change or has connected
- * remote nodes, to 'answer' or, if that is null, to 'text'. */
+/* Adds 'plan', and the plan that follows when the cluster reverts the change, has cleared
+ * failures or has connected remote nodes, to 'answer' or, if that is null, to 'text'. */
 static void
 add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
           const struct mu_plan *plan, json_t *answer, struct mu_text_buffer *text)
@@ -703,7 +715,7 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     struct mu_text_buffer own;
 
     mu_text_buffer_init(&own, arena);
-    if (edit->reverts_to || (!move && is_connecting(arena, snapshot, plan))) {
+    if (edit->reverts_to || (!move && (is_clearing(plan) || is_connecting(arena, snapshot, plan)))) {
         later = mu_inject_plan(arena, snapshot, plan);
         later->config = edit->reverts_to ? edit->reverts_to : later->config;
         next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
@@ -729,8 +741,9 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
             write_downtimes(snapshot, plan, &own);
         }
         write_actions(edit->tool, later, next,
-                      edit->reverts_to ? "after that, the change is reverted, and "
-                                       : "with the remote nodes connected, ",
+                      edit->reverts_to    ? "after that, the change is reverted, and "
+                      : is_clearing(plan) ? "with the failures cleared, "
+                                          : "with the remote nodes connected, ",
                       &own);
         write_outcome(later, next, &own);
         add_folded(edit->tool, snapshot, &own, text);
