@@ -28,6 +28,7 @@ struct mu_verify_parameter {
 struct mu_verify_action {
     const char *name;
     const char *timeout; /* Advised at least; null when it says nothing. */
+    const char *depth;   /* The OCF_CHECK_LEVEL that the advice is for; null means 0. */
 };
 
 struct mu_verify_agent {

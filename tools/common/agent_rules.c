@@ -87,6 +87,7 @@ actions_read(struct mu_arena *arena, const struct mu_doc_element *root,
             *mu_vec_add(arena, &actions) = (struct mu_verify_action){
                 .name = mu_arena_strdup(arena, name),
                 .timeout = mu_arena_strdup(arena, mu_doc_get(item, "timeout")),
+                .depth = mu_arena_strdup(arena, mu_doc_get(item, "depth")),
             };
         }
     }
