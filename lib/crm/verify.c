@@ -1073,18 +1073,12 @@ member_check(struct verify *verify, const struct mu_doc_element *constraint,
     }
 }
 
-/* A resource may bring a remote node of its name. */
 static bool
-is_node(const struct verify *verify, const char *name)
+has_node_entry(const struct verify *verify, const char *name)
 {
-    const struct mu_doc_element *object =
-        mu_workspace_object(&verify->workspace, name);
     const struct mu_doc_element *nodes =
         mu_workspace_section_find(&verify->workspace, "nodes");
 
-    if (object && mu_kinds_is_resource(mu_kinds_of(object))) {
-        return true;
-    }
     for (const struct mu_doc_element *node = nodes ? mu_doc_first(nodes) : NULL;
          node; node = mu_doc_next(node)) {
         const char *uname = mu_doc_get(node, "uname");
@@ -1094,6 +1088,31 @@ is_node(const struct verify *verify, const char *name)
         }
     }
     return false;
+}
+
+/* A resource may bring a remote node of its name. */
+static bool
+is_node(const struct verify *verify, const char *name)
+{
+    const struct mu_doc_element *object =
+        mu_workspace_object(&verify->workspace, name);
+
+    return (object && mu_kinds_is_resource(mu_kinds_of(object))) || has_node_entry(verify, name);
+}
+
+/* Only the connection to a remote node must have the name of a node. */
+static void
+resource_name_check(struct verify *verify, const struct mu_doc_element *resource)
+{
+    const char *id = mu_doc_get(resource, "id");
+
+    if (id && has_node_entry(verify, id) &&
+        !(mu_doc_is(resource, "primitive") && is_connection(verify, resource))) {
+        mu_report_warning(verify->report, NULL, id,
+                          "resource \"%.80s\" has the name of a node, which makes commands and "
+                          "messages ambiguous; choose another name",
+                          id);
+    }
 }
 
 static void
@@ -1289,6 +1308,9 @@ object_check(struct verify *verify, struct mu_doc_element *object)
     mu_load_check(object, verify->subject, verify->report);
     if (kind == MU_KIND_PRIMITIVE || kind == MU_KIND_GROUP) {
         clone_options_check(verify, object);
+    }
+    if (mu_kinds_is_resource(kind)) {
+        resource_name_check(verify, object);
     }
     if (kind == MU_KIND_NODE) {
         node_attributes_check(verify, object);
