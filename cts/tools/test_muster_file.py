@@ -263,6 +263,39 @@ class FileTest(OnFile):
                               "colocation", "two", "inf:", "web", "db")
             self.assertIn("restarted endlessly", " ".join(shown.split()))
 
+    @needs_agents
+    def test_the_recommended_timeout_is_that_of_the_check_level(self):
+        for level, is_short in (((), False), (("OCF_CHECK_LEVEL=10",), False), (("OCF_CHECK_LEVEL=20",), True)):
+            done = self.run_tool("--dry-run", "configure", "primitive", "web", "ocf:heartbeat:nginx",
+                                 "op", "monitor", "interval=10s", "timeout=30s", *level)
+            self.assertEqual((done.returncode, "shorter than the 45s" in done.stderr), (0, is_short), done.stderr)
+
+    def test_a_resource_with_the_name_of_a_node_gets_a_warning(self):
+        self.assertIn("has the name of a node", self.run_tool("configure", "primitive", "alpha", DUMMY).stderr)
+        self.good("configure", "primitive", "far", "ocf:pacemaker:remote")
+        self.good("node", "attribute", "far", "set", "rack", "1")
+        self.assertNotIn('"far" has the name', self.run_tool("configure", "verify").stderr)
+
+    def test_a_preview_shows_the_start_after_a_corrected_parameter(self):
+        self.good("configure", "load", "update", "-", text=(
+            f"primitive vip {DUMMY} params fake=wrong\nproperty fencing-enabled=false\n"))
+        failed = ('<lrm_rsc_op id="vip_last_failure_0" operation="start" call-id="2" rc-code="6" op-status="0" '
+                  f'interval="0" op-digest="{"0" * 32}"/>'
+                  '<lrm_rsc_op id="vip_last_0" operation="stop" call-id="3" rc-code="0" op-status="0" interval="0"/>')
+        self.write("cib.xml", self.content().replace("<cib ", '<cib have-quorum="1" ').replace("<status/>", (
+            '<status><node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member">'
+            '<transient_attributes id="1"><instance_attributes id="s"><nvpair id="f" name="fail-count-vip#start_0" '
+            'value="INFINITY"/></instance_attributes></transient_attributes><lrm id="1"><lrm_resources>'
+            f'<lrm_resource id="vip" class="ocf" provider="heartbeat" type="Dummy">{failed}</lrm_resource>'
+            '</lrm_resources></lrm></node_state></status>')))
+        change = ("--dry-run", "resource", "param", "vip", "set", "fake", "right")
+        shown = self.good(*change)
+        self.assertRegex(shown, "(?s)with the failures cleared.*start +vip on alpha")
+        self.assertNotIn("stays stopped", shown)
+        answer = json.loads(self.good(*change, "--format", "json"))
+        self.assertEqual([(one["service"], one["kind"]) for one in answer["services"]], [("vip", "begins")])
+        self.assertEqual(answer["next_plan"]["stopped"], [])
+
     def test_a_preview_tells_how_long_a_healthy_service_runs_on(self):
         """A node is being fenced when a change would move what runs on another
         one: it is stopped behind the fencing, and down for its move only."""
