@@ -78,7 +78,7 @@ class Operations(ConsoleTest):
         console.wait_text("#problems", "site")
         console.wait_text("#overrides", MARKUP)
         self.check_page("resource")
-        console.choose("Clean up")
+        console.choose("Clean up site")
         console.apply()
         self.lab.wait(lambda: all(one["what"] != "site" for one in self.status()["problems"]), "no failure")
         console.go("")

@@ -620,6 +620,7 @@ START_TEST(recovered_failure_is_a_notice_and_the_cluster_healthy)
     ck_assert_str_eq(text_of(one, "node"), "node1");
     ck_assert_str_eq(text_of(one, "next"), "recovered: running on node2");
     ck_assert_str_eq(text_of(one, "clear"), "muster resource cleanup web");
+    ck_assert_str_eq(text_of(one, "remedy"), "cleanup");
     ck_assert_str_eq(text_of(answer, "health"), "healthy");
     json_decref(answer);
 }

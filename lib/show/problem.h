@@ -19,6 +19,7 @@ struct mu_problem {
     const char *text;
     const char *next;
     const char *clear;
+    const char *remedy; /* For programs: "cleanup" (of 'what'), "add-fence-device", or null. */
     int64_t since_ms;
 };
 

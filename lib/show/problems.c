@@ -57,11 +57,11 @@ add(struct report *report, const struct mu_problem *problem)
     (void)json_array_append_new(
         report->problems,
         json_pack(
-            "{s:s, s:s?, s:s, s:s, s:s?, s:s?, s:o}", "what", problem->what,
+            "{s:s, s:s?, s:s, s:s, s:s?, s:s?, s:s*, s:o}", "what", problem->what,
             "node", problem->node, "severity", words[problem->severity], "text",
             clean(report, mu_phrase_translate(report->arena, problem->text)),
             "next", clean(report, problem->next), "clear", problem->clear,
-            "since", mu_show_time(problem->since_ms)));
+            "remedy", problem->remedy, "since", mu_show_time(problem->since_ms)));
 }
 
 /* Returns the awaited nodes that run Corosync without musterd, or null. */
@@ -913,6 +913,7 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                         : next_steps(report, failure),
             .clear = mu_text_make(arena, "muster resource cleanup %s",
                                   failure->op.resource),
+            .remedy = "cleanup",
             .since_ms = failure->changed_ms});
 }
 
@@ -1039,6 +1040,9 @@ add_unplaced(struct report *report)
                     one->reason ? one->reason
                                 : "the cluster takes no further action on the resource"),
                 .next = remedy_of(report, one),
+                .remedy = one->is_blocked         ? "cleanup"
+                          : report->lacks_fencing ? "add-fence-device"
+                                                  : NULL,
                 .clear = one->is_blocked
                              ? mu_text_make(report->arena, "muster resource cleanup %s",
                                             one->resource)

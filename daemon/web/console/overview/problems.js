@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Problems: the problems of the status, the worst first, each with its remedy. */
 
+import {may} from "../core/access.js";
 import {el} from "../core/dom.js";
 import {briefly, sentence} from "../core/format.js";
 import {problemsOf, WHATS_MAX} from "../core/health.js";
 import {age, state} from "../core/state.js";
 import {configuredId} from "../core/status.js";
-import {nodeLink, pager, resourceLink} from "../core/widgets.js";
+import {linkButton, nodeLink, pager, resourceLink} from "../core/widgets.js";
+import {action} from "../operations/control.js";
 
 const COLORS = {error: "bad", warning: "warn"};
 const PAGE_SIZE = 8;
@@ -17,6 +19,22 @@ function subject(name) {
   return nodes.some(node => node.name === name) ? nodeLink(name) : el("strong", null, name);
 }
 
+/* For the subjects that are neither a node nor a resource: the view in which to go on. */
+const VIEWS = new Map([
+  ["fencing", ["Open fencing", "fencing"]], ["self-fencing", ["Open fencing", "fencing"]],
+  ["jobs", ["Open jobs", "jobs"]], ["configuration", ["Open the editor", "editor"]],
+]);
+
+function drawRemedy({what, whats, remedy, clear}) {
+  const failed = remedy === "cleanup" ? [...new Set([...whats].map(configuredId))] : [];
+  const cleanups = failed.filter(id => may("cleanup", id)).slice(0, WHATS_MAX).map(resource =>
+    action(`Clean up ${resource}`, `Clean up ${resource}`, {do: "cleanup", resource}));
+  const other = remedy === "add-fence-device" ? may("new-resource") && linkButton("Add fence device", "new-fence-device")
+    : !remedy && VIEWS.has(what) && linkButton(...VIEWS.get(what));
+  return [clear && !cleanups.length && el("p", null, "Clear with ", el("code", null, clear)),
+          (cleanups.length > 0 || other) && el("div", {class: "row"}, cleanups, other)];
+}
+
 const problemCard = one => el("li", {class: `card ${COLORS[one.severity] || "dim"}`, key: one.key},
   el("div", {class: "row apart"},
     el("p", {class: "row"}, [...one.whats].slice(0, WHATS_MAX).map(subject),
@@ -25,7 +43,7 @@ const problemCard = one => el("li", {class: `card ${COLORS[one.severity] || "dim
     one.since && el("span", {class: "dim"}, `for ${age(one.since)}`)),
   el("p", null, sentence(one.text)),
   one.next && el("p", null, `Next: ${one.next}`),
-  one.clear && el("p", null, "Clear with ", el("code", null, one.clear)));
+  drawRemedy(one));
 
 /* Returns a function that draws some of the status's problems, or nothing if there are none. */
 export function problemList() {
