@@ -90,6 +90,12 @@ class Page(unittest.TestCase):
         self.assertIn(evil, self.browser.read("#problems"))
         self.assertEqual(self.browser.value("document.querySelectorAll('img, b').length"), 0)
 
+    def test_names_keep_their_case(self):
+        self.enter(self.cluster(example("degraded")))
+        for text in ("alpha cannot be fenced", "cache: stopped", "fence_lab: cannot log in", "node9 is lost"):
+            self.assertEqual(self.browser.evaluate("core/format.js", f"sentence({text!r})"), text)
+        self.assertEqual(self.browser.evaluate("core/format.js", "sentence('failed: alpha')"), "Failed: alpha")
+
     def test_plan_comes_first(self):
         """A service is moved by keyboard alone: first to look, then for real."""
         browser, cluster = self.browser, self.cluster(example("degraded"))

@@ -3,7 +3,18 @@
 
 export const count = (number, word) => `${number} ${word}${number === 1 ? "" : "s"}`;
 
-export const sentence = text => text.charAt(0).toUpperCase() + text.slice(1);
+let clusterNames = new Set();
+
+/* Tells sentence() the names of the nodes and resources. */
+export function setNames({nodes, resources}) {
+  clusterNames = new Set([...nodes.map(node => node.name), ...resources.map(one => one.id.replace(/:\d+$/, ""))]);
+}
+
+/* Capitalizes the first word, unless it is a name or looks like an identifier, as fence_ipmilan does. */
+export function sentence(text) {
+  const word = text.match(/^(?:self-)?[a-z]+(?=[:;,.]?(?:\s|$))/)?.[0];
+  return word && !clusterNames.has(word) ? text[0].toUpperCase() + text.slice(1) : text;
+}
 
 /* A long duration, rounded down to one unit. */
 export function span(ms) {

@@ -8,6 +8,7 @@
  * Invariant: state.trouble is cleared only by a new status, and never while the stream is lost. */
 
 import {call, credentials} from "./api.js";
+import {setNames} from "./format.js";
 import {redraw, state} from "./state.js";
 import {localNodeOf} from "./status.js";
 
@@ -49,6 +50,7 @@ export async function fetchStatus() {
     const status = await call("/api/status", undefined, signal);
     if (state.me !== me) return;
     state.status = Object.assign(status, {receivedAt: performance.now()});
+    setNames(status);
     if (!isLost) state.trouble = null;
     redraw();
   } catch (error) {
