@@ -16,23 +16,39 @@ import {drawFrame} from "./frame.js";
 import {findRoute} from "./routes.js";
 
 const RETRY_MS = 3000;
+const FORMS_MAX = 10;
 const $ = id => document.getElementById(id);
 
 let view = null; /* {section, route, key, open, draw, isLeft} */
 let viewsCount = 0;
+const forms = new Map(); /* The latest views with a form, by the ID in their entry of the browser's history. */
 let owner = null; /* The name of the user for whom this page was drawn. */
 const hiddenDialogs = [];
 let isLeaving = false;
 
 const notice = (title, text) => () => () => [heading(title), el("p", null, text)];
 
+/* The input stays in memory, because it can contain passwords. */
+function keepForm() {
+  const form = `${performance.timeOrigin} ${view.key}`;
+  history.replaceState({form}, "");
+  forms.set(form, view);
+  if (forms.size > FORMS_MAX) forms.delete(forms.keys().next().value);
+}
+
 async function loadView() {
   const number = ++viewsCount;
+  if (forms.has(history.state?.form)) {
+    view = forms.get(history.state.form);
+    return;
+  }
   const found = findRoute(location.hash);
   const open = !found ? notice("Page not found", "This address does not exist in the console.")
     : await import(`./${found.route.module}`).then(module => module.default, () =>
       notice("Cannot load this page", "The node does not respond, or Muster was upgraded. Reload the page."));
-  if (number === viewsCount) view = {...found, key: `view${number}`, open, draw: null};
+  if (number !== viewsCount) return;
+  view = {...found, key: `view${number}`, open, draw: null};
+  if (found?.route.isForm) keepForm();
 }
 
 /* After an exception, the frame must go on showing whether the status is current. */

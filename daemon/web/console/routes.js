@@ -3,7 +3,8 @@
  *
  * A view is a module whose default export is called with the parameters of the address when the
  * user opens it. It returns a function that draws the view; its variables are the view's state.
- * A route with a 'tab' is listed below its section, and the first route of a section opens it. */
+ * A route with a 'tab' is listed below its section, and the first route of a section opens it.
+ * With 'isForm', Back and Forward return to the view with what was typed into it. */
 
 export const SECTIONS = {
   "Overview": [
@@ -16,8 +17,8 @@ export const SECTIONS = {
   "Resources": [
     {path: "resources", module: "operations/resources.js"},
     {path: "resource/:id", module: "operations/resource.js"},
-    {path: "resource/:id/edit", module: "resources/edit.js"},
-    {path: "new-resource", module: "resources/new.js"},
+    {path: "resource/:id/edit", module: "resources/edit.js", isForm: true},
+    {path: "new-resource", module: "resources/new.js", isForm: true},
   ],
   "Nodes": [
     {path: "nodes", module: "operations/nodes.js"},
@@ -25,21 +26,21 @@ export const SECTIONS = {
   ],
   "Fencing": [
     {path: "fencing", module: "resources/fencing.js"},
-    {path: "new-fence-device", module: "resources/new-device.js"},
+    {path: "new-fence-device", module: "resources/new-device.js", isForm: true},
   ],
   "Configuration": [
     {path: "editor", module: "configuration/editor.js", tab: "Editor"},
-    {path: "templates", module: "configuration/templates.js", tab: "Templates"},
+    {path: "templates", module: "configuration/templates.js", tab: "Templates", isForm: true},
     {path: "revisions", module: "configuration/revisions.js", tab: "Revisions"},
     {path: "revision/:id", module: "configuration/revision.js"},
-    {path: "options", module: "resources/options.js", tab: "Options"},
+    {path: "options", module: "resources/options.js", tab: "Options", isForm: true},
   ],
   "Jobs": [
     {path: "jobs", module: "jobs/list.js", tab: "Jobs"},
     {path: "schedules", module: "jobs/schedules.js", tab: "Schedules"},
     {path: "job/:id", module: "jobs/job.js"},
-    {path: "new-job", module: "jobs/submit.js"},
-    {path: "new-schedule", module: "jobs/new-schedule.js"},
+    {path: "new-job", module: "jobs/submit.js", isForm: true},
+    {path: "new-schedule", module: "jobs/new-schedule.js", isForm: true},
   ],
   "History": [
     {path: "events", module: "history/events.js", tab: "Events"},
