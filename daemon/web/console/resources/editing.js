@@ -37,7 +37,7 @@ export const nameField = (form, root, label = "Name") =>
 export function showRejection(form, error, changes) {
   const {text = error.message, name: culprit} = error.answer?.diagnostics?.find(one => one.severity === "error") ?? {};
   /* The user has not seen the XML that a position refers to. */
-  const message = text.replace(/^standard input: (line \d+: )?/, "");
+  const message = text.replace(/^line \d+: /, "");
   const words = new Set(message.split(/[\s":;,=]+/));
   const isNamed = name => culprit ? name === culprit : words.has(name);
   const scoreOf = ({names, value, context}) => names.some(isNamed)
