@@ -71,7 +71,7 @@ class Change {
       if (preview.code !== 0) throw new CommandError(preview);
       if (flaw) throw new CommandError({...preview, answer: {...answer, error: flaw.text}});
       const isUnchanged = answer.unchanged && !("plan" in answer);
-      this.enter(isUnchanged ? "unchanged" : answer.refusals ? "refused" : "ready", {preview, drawPreview: previewOf(preview)});
+      this.enter(isUnchanged ? "unchanged" : answer.refusals ? "refused" : "ready", {preview, drawPreview: previewOf(preview, this.options.summary)});
     } catch (error) {
       if (!onRejected || !this.isOpen) return this.enter("failed", {error});
       this.dialog.close();
@@ -169,6 +169,7 @@ class Change {
  * message      the reason to record if the user gives none; false for an action on jobs, which
  *              has no reason and does not depend on the configuration
  * confirm      a name that the user must type first
+ * summary      a sentence to show in place of the difference
  * describe     gets the answer of the dry run, and returns further elements for the preview
  * onRejected   gets the error if the preview fails; the dialog then closes instead of showing it
  * isStrict     an error that does not stop the command, such as a missing parameter, fails the preview */

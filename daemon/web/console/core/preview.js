@@ -90,8 +90,9 @@ const drawSteps = steps => el("ol", {class: "change-steps"}, steps.map(step =>
 const drawServices = services => table("Downtime", ["Resource", "Expected downtime", "Node"], services.map(one =>
   ({cells: [one.service, el("span", {title: one.text}, stateMark(effectOf(one))), placeOf(one)]})));
 
-/* Returns a function that draws 'preview', the result of a dry run. */
-export function previewOf(preview) {
+/* Returns a function that draws 'preview', the result of a dry run. A 'summary' stands for the
+ * difference, which is then folded. */
+export function previewOf(preview, summary) {
   const answer = preview.answer ?? {};
   const services = servicesOf(answer);
   const steps = plansOf(answer).flatMap(stepsOf);
@@ -101,6 +102,7 @@ export function previewOf(preview) {
   /* What the cluster takes back by itself is a means, not the change. */
   const lines = `${answer.reverts ? "" : answer.difference ?? ""}${answer.state ?? ""}`.split("\n").filter(Boolean);
   const [pageNotes, pageServices, pageLines, pageSteps, pageStopped] = [20, 8, 100, 20, 20].map(size => pager(size));
+  const drawLines = () => pageLines(lines, shown => difference(shown.join("\n")));
   return ({hasVerdict}) => [
     hasVerdict && el("p", {class: `change-verdict ${color}`}, verdict),
     notes.length > 0 && drawNotes(notes.slice(0, NOTES_MAX)),
@@ -109,7 +111,8 @@ export function previewOf(preview) {
     services.length > 0 && el("div", {class: "change-section"}, pageServices(services, drawServices),
       services.some(one => !one.measured) &&
         el("p", {class: "dim help"}, "“At most” assumes the timeout of an operation that has not been measured yet.")),
-    lines.length > 0 && section("Difference", pageLines(lines, shown => difference(shown.join("\n")))),
+    summary && el("p", null, summary),
+    lines.length > 0 && (summary ? fold("difference", "Difference", drawLines()) : section("Difference", drawLines())),
     steps.length > 0 && fold("steps", `${count(steps.length, "action")}: ${tasksOf(steps)}`, pageSteps(steps, drawSteps)),
     stopped.length > 0 && fold("stopped", `${count(stopped.length, "resource")} will not be running afterwards`,
       pageStopped(stopped, shown => el("ul", {class: "change-steps"}, shown.map(one =>

@@ -13,13 +13,21 @@ import {button} from "../core/widgets.js";
 
 export {propose};
 
+/* A change with an end is stored as rules, which tell a user little. */
+const summaryOf = (title, {ends, duration, date}) => ({
+  moved: `${title}: the cluster adds a temporary constraint, and removes it by itself.`,
+  duration: `${title}: ends by itself after ${duration}.`,
+  date: `${title}: ends by itself at ${dateTime(date)}.`,
+})[ends];
+
 /* draw(form) returns the fields, and requestOf(values) the action. */
 function ask(title, {values, draw, requestOf, confirm}) {
   const form = new Form(values);
   const onRejected = ({message}) =>
     form.reject(message, message.includes("--for") ? form.values.ends : null);
   const onSubmit = async () => {
-    if (await propose(title, requestOf(form.values), {confirm, onRejected})) dialog.close();
+    const summary = summaryOf(title, form.values);
+    if (await propose(title, requestOf(form.values), {confirm, onRejected, summary})) dialog.close();
   };
   const dialog = openDialog(title, () =>
     form.draw({submit: "Preview", onSubmit, controls: button("Cancel", () => dialog.close())}, draw(form)));
