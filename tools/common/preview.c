@@ -757,6 +757,27 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     }
 }
 
+/* Tells whether the plan stops resources, and every node that is online is in standby. */
+static bool
+is_emptying(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+{
+    bool has_standby = false;
+    bool has_stop = false;
+
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_plan_node *node = &plan->nodes_after[i];
+
+        if (node->is_online && !node->is_standby) {
+            return false;
+        }
+        has_standby |= node->is_online;
+    }
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        has_stop |= plan->actions[i].task == MU_TASK_STOP;
+    }
+    return has_standby && has_stop;
+}
+
 static void
 add_self_fencing(const char *consequence, json_t *answer, struct mu_text_buffer *text)
 {
@@ -805,6 +826,10 @@ mu_preview_show(const struct mu_cib_edit *edit)
         mu_cib_edit_warn_partial(tool);
         plan = mu_snapshot_plan_change(tool, snapshot, before);
         alarm = mu_audit_run_alarm(tool, before, snapshot);
+        if (is_emptying(snapshot, plan)) {
+            mu_tool_warn(tool, "no node would be left to run resources, because all are in "
+                               "standby or offline; bring another node online first");
+        }
         add_plans(edit, snapshot, plan, answer, &text);
         add_self_fencing(mu_lease_preview_change(tool, before, snapshot), answer, &text);
         if (answer) {
