@@ -276,6 +276,27 @@ class FileTest(OnFile):
         self.good("node", "attribute", "far", "set", "rack", "1")
         self.assertNotIn('"far" has the name', self.run_tool("configure", "verify").stderr)
 
+    def run_web_on_alpha(self):
+        self.good("configure", "load", "update", "-", text=f"primitive web {DUMMY}\nproperty fencing-enabled=false\n")
+        self.write("cib.xml", self.content().replace("<cib ", '<cib have-quorum="1" ').replace("<status/>", (
+            '<status><node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member">'
+            '<lrm id="1"><lrm_resources><lrm_resource id="web" class="ocf" provider="heartbeat" type="Dummy">'
+            '<lrm_rsc_op id="web_last_0" operation="start" call-id="2" rc-code="0" op-status="0" interval="0"/>'
+            '</lrm_resource></lrm_resources></lrm></node_state></status>')))
+
+    def test_a_stop_in_maintenance_warns_that_it_waits(self):
+        self.run_web_on_alpha()
+        self.assertNotIn("maintenance", self.run_tool("resource", "stop", "web", "--dry-run").stderr)
+        self.good("configure", "property", "maintenance-mode=true")
+        self.assertNotIn("maintenance", self.run_tool("resource", "start", "web", "--dry-run").stderr)
+        self.assertIn("would stop only when", self.run_tool("resource", "stop", "web", "--dry-run").stderr)
+        self.assertIn("will stop only when", self.run_tool("resource", "stop", "web").stderr)
+
+    def test_a_preview_warns_of_standby_on_the_last_node(self):
+        self.run_web_on_alpha()
+        self.assertIn("no node would be left", self.run_tool("node", "standby", "alpha", "--dry-run").stderr)
+        self.assertNotIn("no node would be left", self.run_tool("resource", "stop", "web", "--dry-run").stderr)
+
     def test_a_preview_shows_the_start_after_a_corrected_parameter(self):
         self.good("configure", "load", "update", "-", text=(
             f"primitive vip {DUMMY} params fake=wrong\nproperty fencing-enabled=false\n"))

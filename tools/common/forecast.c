@@ -103,6 +103,20 @@ mu_forecast_is_at(const struct mu_forecast *foresee, const char *id,
     return is_there && !is_elsewhere;
 }
 
+bool
+mu_forecast_is_frozen(const struct mu_forecast *foresee, const char *id, bool is_running)
+{
+    for (uint32_t i = 0; i < foresee->plan->after_count; i++) {
+        const struct mu_plan_placement *one = &foresee->plan->after[i];
+
+        if (!one->is_managed && one->primitive != MU_PLAN_NONE &&
+            is_active(foresee, one) == is_running && is_of(foresee, one, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Why a node takes nothing; null when it does. */
 static const char *
 node_fault(const struct mu_plan_node *node)

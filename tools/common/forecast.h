@@ -40,6 +40,9 @@ const char *mu_forecast_place(const struct mu_forecast *foresee, const char *id,
 bool mu_forecast_is_at(const struct mu_forecast *foresee, const char *id,
                        const char *node, bool is_after);
 
+/* Tells whether an unmanaged instance of 'id' stays active or, without 'is_running', stopped. */
+bool mu_forecast_is_frozen(const struct mu_forecast *foresee, const char *id, bool is_running);
+
 /* Returns a sentence on why 'node' is nothing for the resource 'id', or
  * null. */
 const char *mu_forecast_reason(const struct mu_forecast *foresee, const char *id,

@@ -11,6 +11,7 @@
 #include "tools/common/diagnostic.h"
 #include "tools/common/error.h"
 #include "tools/common/field.h"
+#include "tools/common/forecast.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
 #include "tools/common/request.h"
@@ -80,6 +81,32 @@ change_one(struct mu_cib_edit *edit, const struct resource_change *change,
     return -EINVAL;
 }
 
+/* A start or stop of an unmanaged resource is recorded, but has no effect yet. */
+static int
+warn_of_delay(struct mu_cib_edit *edit, const struct resource_change *change)
+{
+    struct mu_tool *tool = edit->tool;
+    bool is_stop = mu_text_equal_or_null(change->role, "Stopped");
+    struct mu_forecast forecast;
+    int code;
+
+    if (!edit->has_status || tool->is_status_hidden || tool->is_partial || tool->draft ||
+        (!is_stop && !mu_text_equal_or_null(change->role, "Started"))) {
+        return MU_TOOL_OK;
+    }
+    code = mu_forecast_make(tool, edit->doc, &forecast);
+    for (size_t i = 0; i < change->ids_count && !code; i++) {
+        if (mu_forecast_is_frozen(&forecast, change->ids[i], is_stop)) {
+            mu_tool_warn(tool,
+                         "resource \"%s\" is in maintenance or unmanaged, so it %s %s only when "
+                         "the cluster manages it again",
+                         change->ids[i], tool->is_dry_run ? "would" : "will",
+                         is_stop ? "stop" : "start");
+        }
+    }
+    return code;
+}
+
 static int
 change_resources(struct mu_cib_edit *edit, void *context)
 {
@@ -97,7 +124,10 @@ change_resources(struct mu_cib_edit *edit, void *context)
          i++) {
         mu_muster_configure_warn_of(edit, change->ids[i]);
     }
-    return error ? MU_TOOL_FAILED : MU_TOOL_OK;
+    if (error) {
+        return MU_TOOL_FAILED;
+    }
+    return change->kind == CHANGE_ROLE ? warn_of_delay(edit, change) : MU_TOOL_OK;
 }
 
 static int

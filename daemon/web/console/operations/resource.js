@@ -45,7 +45,7 @@ function drawControls(item, overrides) {
     may("start", resource) && [
       flatten(item).some(isStopped) && simple("Start", "start"),
       !isStopped(item) && simple("Stop", "stop"),
-      tallyOf(item).active > 0 && simple("Restart", "restart"),
+      tallyOf(item).active > 0 && item.one.managed !== false && simple("Restart", "restart"),
     ],
     may("move", top.id) && [
       (top.kind !== "clone" || top.promotable) && control("Move", ({askMove}) => askMove(top.id, places)),
