@@ -39,7 +39,7 @@ function keepForm() {
 async function loadView() {
   const number = ++viewsCount;
   if (forms.has(history.state?.form)) {
-    view = forms.get(history.state.form);
+    view = Object.assign(forms.get(history.state.form), {isLeft: false});
     return;
   }
   const found = findRoute(location.hash);
