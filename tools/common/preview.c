@@ -715,7 +715,8 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     struct mu_text_buffer own;
 
     mu_text_buffer_init(&own, arena);
-    if (edit->reverts_to || (!move && (is_clearing(plan) || is_connecting(arena, snapshot, plan)))) {
+    if (edit->reverts_to ||
+        (!move && (is_clearing(plan) || is_connecting(arena, snapshot, plan)))) {
         later = mu_inject_plan(arena, snapshot, plan);
         later->config = edit->reverts_to ? edit->reverts_to : later->config;
         next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
