@@ -170,6 +170,11 @@ class TwoNodes(Minority):
         self.assertIn("configuration", [one["what"] for one in self.status()["problems"]])
         self.lab.cut("node2")
         self.lab.wait(lambda: self.lab.members("node1") == ["node1"], "node2 leaves the ring")
+        self.lab.wait(lambda: "would be refused: cannot change the configuration: a lost node" in
+                      self.tool("--dry-run", "resource", "meta", "web", "set", "a", "1").stderr,
+                      "a dry run reports the refusal")
+        self.assertNotIn("refused", self.done("--dry-run", "configure", "property",
+                                              "fencing-timeout=77s").stderr)
         self.good("node", "clearstate", "node2", "--yes")
         self.good("node", "attribute", "node1", "set", "site", "north")
         self.assertNotIn("Stopped", self.good("configure", "show", "web"))

@@ -20,6 +20,7 @@
 #include "tools/common/no_primary.h"
 #include "tools/common/precondition.h"
 #include "tools/common/preview.h"
+#include "tools/common/snapshot.h"
 #include "tools/common/validate.h"
 
 /* The daemon gives up before that and says why. */
@@ -591,8 +592,10 @@ preview(const struct mu_cib_edit *edit)
 
     /* "plan" previews a file for every user, and is not an attempt to change anything. */
     if (!tool->file && edit->base && mu_arguments_has(tool, "--dry-run") &&
-        !mu_client_authorize(tool, request_make(edit, configuration_write(edit), true), &refusal) &&
-        refusal) {
+        mu_client_authorize(tool, request_make(edit, configuration_write(edit), true), &refusal)) {
+        refusal = mu_snapshot_find_refusal(tool, configuration_write(edit));
+    }
+    if (refusal) {
         code = mu_diagnostic_refuse(tool, refusal, false);
     }
     return code ? code : mu_preview_show(edit);

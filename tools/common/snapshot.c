@@ -10,6 +10,7 @@
 #include "doc/doc.h"
 #include "explain/annotate.h"
 #include "model/acl_partial.h"
+#include "replica/apply.h"
 #include "replica/earlier.h"
 #include "replica/state_dump.h"
 #include "tools/common/cib_edit.h"
@@ -249,6 +250,25 @@ configured(struct mu_tool *tool, const struct mu_doc *cib)
                ? NULL
                : mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(),
                                         &tool->arena);
+}
+
+const char *
+mu_snapshot_find_refusal(struct mu_tool *tool, struct mu_span configuration)
+{
+    struct mu_errbuf err = {0};
+    struct mu_state *state;
+    uint32_t coordinator;
+
+    if (picture_read(tool, TIMEOUT_MS, &state, &coordinator) < 0 ||
+        mu_apply_may_change(state, "the configuration", &err) != -EPROTO) {
+        return NULL;
+    }
+    /* The daemon can force these changes by itself; see mu_force_prepare(). */
+    if (state->is_quorate &&
+        (mu_apply_are_others_down(state) || mu_apply_is_fencing_change(state, configuration))) {
+        return NULL;
+    }
+    return mu_arena_strdup(&tool->arena, err.text);
 }
 
 int

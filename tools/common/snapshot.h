@@ -58,6 +58,10 @@ MU_NODISCARD int mu_snapshot_plan(struct mu_tool *tool,
 MU_NODISCARD int mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
                                       struct mu_snapshot **ret_snapshot);
 
+/* Returns why the membership of the cluster, such as a lack of quorum, would refuse the
+ * new <configuration>. Returns null unless that is certain. */
+const char *mu_snapshot_find_refusal(struct mu_tool *tool, struct mu_span configuration);
+
 /* Plans for 'snapshot', with reasons; 'before' is the <cib> that was in force
  * before. It is read only when parameters were changed. */
 const struct mu_plan *mu_snapshot_plan_change(struct mu_tool *tool,
