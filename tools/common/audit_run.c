@@ -345,6 +345,7 @@ mu_audit_run_alarm(struct mu_tool *tool, struct mu_span before,
     const struct mu_audit *new;
     const struct mu_audit_loss *first = NULL;
     struct mu_text_buffer names;
+    const char *worse = NULL;
     uint32_t count = 0;
 
     if (nodes_count * nodes_count * after->config->resources_count >
@@ -357,6 +358,7 @@ mu_audit_run_alarm(struct mu_tool *tool, struct mu_span before,
         const char *node = after->status->nodes[i].name;
         const struct mu_audit_loss *loss = NULL;
         uint32_t lost = lost_at(&tool->arena, new, node, &loss);
+        uint32_t lost_before;
 
         if (lost > 0 && !old) {
             struct mu_snapshot *without;
@@ -367,7 +369,14 @@ mu_audit_run_alarm(struct mu_tool *tool, struct mu_span before,
             }
             old = mu_audit_make(&tool->arena, without);
         }
-        if (lost == 0 || lost <= lost_at(&tool->arena, old, node, NULL)) {
+        lost_before = lost > 0 ? lost_at(&tool->arena, old, node, NULL) : 0;
+        if (lost_before > 0 && lost > lost_before && !worse) {
+            worse = mu_text_make(&tool->arena,
+                                 "the cluster already cannot tolerate the failure of %s; after "
+                                 "this change, %u resources would go down instead of %u",
+                                 node, lost, lost_before);
+        }
+        if (lost == 0 || lost_before > 0) {
             continue;
         }
         first = first ? first : loss;
@@ -376,7 +385,7 @@ mu_audit_run_alarm(struct mu_tool *tool, struct mu_span before,
         }
     }
     if (!first) {
-        return NULL;
+        return worse;
     }
     if (count > ALARM_NODES_MAX) {
         mu_text_buffer_add(&names, " and %u more", count - ALARM_NODES_MAX);
