@@ -11,6 +11,7 @@
 #include "explain/annotate.h"
 #include "explain/why.h"
 #include "model/names.h"
+#include "tools/common/read_cib.h"
 #include "sched/sched.h"
 #include "show/show.h"
 #include "tools/common/audit_run.h"
@@ -18,6 +19,7 @@
 #include "tools/common/line_fold.h"
 #include "tools/common/load_preview.h"
 #include "tools/common/output.h"
+#include "tools/common/pending_preview.h"
 #include "tools/common/scrub.h"
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
@@ -789,6 +791,20 @@ add_self_fencing(const char *consequence, json_t *answer, struct mu_text_buffer 
     }
 }
 
+static void
+add_pending(struct mu_pending_preview change, struct mu_span before, json_t *answer,
+            struct mu_text_buffer *text)
+{
+    struct mu_snapshot *without;
+
+    if (mu_pending_preview_is_needed(change.plan) &&
+        !mu_read_cib(text->arena, before, change.after->now_ms, MU_CONFIG_LENIENT, &without,
+                     NULL)) {
+        change.before = without;
+        mu_pending_preview_add(&change, answer, text);
+    }
+}
+
 int
 mu_preview_show(const struct mu_cib_edit *edit)
 {
@@ -824,6 +840,8 @@ mu_preview_show(const struct mu_cib_edit *edit)
             (void)json_object_set_new(answer, "status_hidden", json_true());
         }
     } else if (edit->has_status) {
+        const char *difference = text.data ? mu_arena_strdup(&tool->arena, text.data) : NULL;
+
         mu_cib_edit_warn_partial(tool);
         plan = mu_snapshot_plan_change(tool, snapshot, before);
         alarm = mu_audit_run_alarm(tool, before, snapshot);
@@ -832,6 +850,9 @@ mu_preview_show(const struct mu_cib_edit *edit)
                                "standby or offline; bring another node online first");
         }
         add_plans(edit, snapshot, plan, answer, &text);
+        add_pending(
+            (struct mu_pending_preview){.after = snapshot, .plan = plan, .difference = difference},
+            before, answer, &text);
         add_self_fencing(mu_lease_preview_change(tool, before, snapshot), answer, &text);
         if (answer) {
             (void)json_object_set_new(answer, "alarm",

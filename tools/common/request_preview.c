@@ -12,6 +12,7 @@
 #include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
+#include "tools/common/pending_preview.h"
 #include "tools/common/preview.h"
 #include "tools/common/snapshot.h"
 
@@ -214,24 +215,25 @@ probed(struct mu_arena *arena, const struct mu_status *before,
 }
 
 static void
-show(struct mu_tool *tool, const struct mu_snapshot *snapshot,
-     struct mu_text_buffer *text)
+show(struct mu_tool *tool, struct mu_pending_preview change, struct mu_text_buffer *text)
 {
-    const struct mu_plan *plan =
-        mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
+    json_t *answer = NULL;
 
-    if (mu_tool_answer(
-            tool,
-            json_pack("{s:s, s:s, s:o}", "difference", "", "state",
-                      text->data ? text->data : "", "plan",
-                      mu_preview_plan_json(&tool->arena, snapshot, plan)))) {
-        return;
+    change.plan = mu_annotate_plan(&tool->arena, change.after, MU_SCHED_AHEAD);
+    if (tool->is_json) {
+        answer = json_pack("{s:s, s:s, s:o}", "difference", "", "state",
+                           text->data ? text->data : "", "plan",
+                           mu_preview_plan_json(&tool->arena, change.after, change.plan));
+    } else {
+        mu_text_buffer_add(text, "%s", text->data ? "" : "nothing would change\n");
+        mu_preview_plan(tool, change.after, change.plan, text);
     }
-    if (!text->data) {
-        mu_text_buffer_add(text, "nothing would change\n");
+    if (mu_pending_preview_is_needed(change.plan)) {
+        mu_pending_preview_add(&change, answer, text);
     }
-    mu_preview_plan(tool, snapshot, plan, text);
-    mu_output_print(text->data);
+    if (!answer || !mu_tool_answer(tool, answer)) {
+        mu_output_print(text->data);
+    }
 }
 
 int
@@ -273,6 +275,8 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     const char *refusal = NULL;
     uint32_t coordinator;
     bool is_permitted = mu_client_authorize(tool, json_deep_copy(request), &refusal);
+    bool is_cleanup =
+        mu_field_is(request, "request", "cleanup") || mu_field_is(request, "request", "refresh");
     const char *hidden = NULL;
     int code;
 
@@ -292,8 +296,7 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     after = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
     mu_text_buffer_init(&text, arena);
     tell(before->status, after->status, &text);
-    if (mu_field_is(request, "request", "cleanup") ||
-        mu_field_is(request, "request", "refresh")) {
+    if (is_cleanup) {
         after = probed(arena, before->status, after);
         if (text.data) {
             mu_diagnostic_annotate(tool, json_pack("{s:s}", "assumption", ASSUMPTION));
@@ -302,6 +305,8 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
             mu_text_buffer_add(&text, "if " ASSUMPTION ", ");
         }
     }
-    show(tool, after, &text);
+    show(tool,
+         (struct mu_pending_preview){.before = before, .after = after, .is_cleanup = is_cleanup},
+         &text);
     return MU_TOOL_OK;
 }
