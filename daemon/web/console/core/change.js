@@ -100,18 +100,21 @@ class Change {
     state.changes++;
     await fetchStatus();
     this.isStatusNew = true;
+    drawNow();
   }
 
   outcome() {
     if (this.phase !== "done") return OUTCOMES[this.phase] ?? ["dim", ""];
     const {answer, remarks} = this.result;
+    /* The daemon's text is a bare "done" for most requests, and does not mention what is deferred. */
+    const text = this.preview.answer?.deferred ? "" : answer?.text || remarks.join(" ");
     return ["good", `Done: ${answer?.revision ? `the change is committed as revision ${answer.revision}`
-                                             : answer?.text || remarks.join(" ") || "the cluster has accepted the request"}.`];
+                                             : text && text !== "done" ? text : "the cluster has accepted the request"}.`];
   }
 
   drawPlan() {
     return el("div", {class: "stack", id: "plan", key: "plan"},
-      this.options.describe?.(this.preview.answer), this.drawPreview({hasVerdict: !this.isJob}));
+      this.options.describe?.(this.preview.answer), this.drawPreview({hasVerdict: !this.isJob, danger: this.options.danger}));
   }
 
   drawForm() {
@@ -170,6 +173,7 @@ class Change {
  *              has no reason and does not depend on the configuration
  * confirm      a name that the user must type first
  * summary      a sentence to show in place of the difference
+ * danger       a warning that heads the preview, in place of a reassuring verdict
  * describe     gets the answer of the dry run, and returns further elements for the preview
  * onRejected   gets the error if the preview fails; the dialog then closes instead of showing it
  * isStrict     an error that does not stop the command, such as a missing parameter, fails the preview */

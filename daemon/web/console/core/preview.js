@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Preview: draws the output of a dry run, and how far the cluster has got with it.
  *
- * Invariant: "No resource is interrupted" is shown only for a complete plan. */
+ * Invariant: "No resource is interrupted" is shown only for a complete plan that takes effect
+ * at once, and no time is given for what waits for a fencing that is already due. */
 
 import {el} from "./dom.js";
 import {count, duration, sentence} from "./format.js";
+import {healthOf} from "./health.js";
 import {configuredId, isHealthy} from "./status.js";
-import {difference, link, pager, stateMark, table} from "./widgets.js";
+import {difference, link, nodeLink, pager, stateMark, table} from "./widgets.js";
 
 const KINDS = ["ends", "pauses", "migrates", "begins"]; /* The worst first. */
 const NOTES_MAX = 5;
@@ -19,6 +21,7 @@ const servicesOf = answer => [...answer?.services ?? answer?.plan?.services ?? [
   .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || lengthOf(b) - lengthOf(a));
 
 function effectOf(one) {
+  if (one.waits_for_fencing && one.kind !== "ends") return ["bad", "?", `unknown: waits for the fencing of ${one.waits_for_fencing}`];
   return {
     ends: ["bad", "■", one.promotion ? "no instance stays promoted" : "stops and stays down"],
     pauses: ["warn", "◐", `${one.promotion ? "no promoted instance" : "down"} for ${timeOf(one)}`],
@@ -43,20 +46,25 @@ function stepsOf({actions}) {
 function verdictOf(answer, services, steps) {
   if (!answer.plan) return ["warn",
     "The effect on the cluster is unknown" + (answer.status_hidden ? ": your roles hide its state." : ".")];
-  const [ends, pauses] = KINDS.map(kind => services.filter(one => one.kind === kind));
+  const [ends, pauses] = KINDS.map(kind => services.filter(one => one.kind === kind && !one.pending));
+  const blocker = pauses.find(one => one.waits_for_fencing)?.waits_for_fencing;
   const stops = ends.filter(one => !one.promotion);
   const doubt = answer.partial ? " The preview is incomplete: further resources might be affected." : "";
   const losses = [
     stops.length && `${count(stops.length, "resource")} will stop.`,
     stops.length < ends.length && `${count(ends.length - stops.length, "resource")} will have no promoted instance.`,
-    pauses.length && `${count(pauses.length, "resource")} will be interrupted for ${pauses.length > 1 ? "up to " : ""}` +
+    blocker && `${count(pauses.length, "resource")} will be interrupted, possibly until ${blocker} is fenced.`,
+    pauses.length && !blocker && `${count(pauses.length, "resource")} will be interrupted for ${pauses.length > 1 ? "up to " : ""}` +
       (pauses.length > 1 ? `${duration(lengthOf(pauses[0]))}.` : `${timeOf(pauses[0])}.`),
   ].filter(Boolean);
   if (losses.length) return [ends.length ? "bad" : "warn", losses.join(" ") + doubt];
   if (doubt) return ["warn", `No downtime is known.${doubt}`];
+  if (answer.deferred) return ["warn", sentence(answer.deferred)];
   if (answer.balance) return ["warn", sentence(answer.balance)];
-  if (steps.some(step => ["reboot", "off"].includes(step.task))) return ["warn",
+  if (steps.some(step => ["reboot", "off"].includes(step.task) && !answer.pending_fencing?.includes(step.node))) return ["warn",
     "A node will be fenced. All that runs on it will stop."];
+  if (answer.pending_fencing || services.some(one => one.pending)) return ["warn",
+    "A recovery is already pending. This change interrupts no further resource."];
   return ["good", answer.assumption ? `No resource is interrupted, if ${answer.assumption}.` : "No resource is interrupted."];
 }
 
@@ -90,6 +98,19 @@ const drawSteps = steps => el("ol", {class: "change-steps"}, steps.map(step =>
 const drawServices = services => table("Downtime", ["Resource", "Expected downtime", "Node"], services.map(one =>
   ({cells: [one.service, el("span", {title: one.text}, stateMark(effectOf(one))), placeOf(one)]})));
 
+const drawUnfenced = nodes => nodes.length > 0 && el("p", {class: "warn"}, "Waiting for the fencing of ",
+  nodes.slice(0, NOTES_MAX).map((node, i) => [i > 0 && ", ", nodeLink(node)]),
+  nodes.length > NOTES_MAX && ` and ${nodes.length - NOTES_MAX} more`,
+  ". If it keeps failing, correct the ", link("fence device", "fencing"),
+  ", or power the node off and choose “Confirm power-off” on its page.");
+
+function stoppedSummaryOf(stopped, services) {
+  const stopping = new Set(services.filter(one => one.kind === "ends" && !one.promotion).map(one => one.service));
+  const already = stopped.filter(one => !stopping.has(one.resource)).length;
+  return `${count(stopped.length, "resource")} will not be running afterwards` +
+    (already ? ` (${already < stopped.length ? `${already} ` : ""}not running now either)` : "");
+}
+
 /* Returns a function that draws 'preview', the result of a dry run. A 'summary' stands for the
  * difference, which is then folded. */
 export function previewOf(preview, summary) {
@@ -101,20 +122,29 @@ export function previewOf(preview, summary) {
   const [color, verdict] = verdictOf(answer, services, steps);
   /* What the cluster takes back by itself is a means, not the change. */
   const lines = `${answer.reverts ? "" : answer.difference ?? ""}${answer.state ?? ""}`.split("\n").filter(Boolean);
-  const [pageNotes, pageServices, pageLines, pageSteps, pageStopped] = [20, 8, 100, 20, 20].map(size => pager(size));
+  const [own, pending] = [false, true].map(isPending => services.filter(one => Boolean(one.pending) === isPending));
+  const [pageNotes, pageServices, pagePending, pageLines, pageSteps, pageStopped] = [20, 8, 8, 100, 20, 20].map(size => pager(size));
+  /* Green above a warning would invite the user to skip it. */
+  const shade = color === "good" && notes.some(([its]) => its !== "dim") ? "warn" : color;
+  const tasks = `${count(steps.length, "action")}: ${tasksOf(steps)}`;
   const drawLines = () => pageLines(lines, shown => difference(shown.join("\n")));
-  return ({hasVerdict}) => [
-    hasVerdict && el("p", {class: `change-verdict ${color}`}, verdict),
+  return ({hasVerdict, danger}) => [
+    danger && el("p", {class: "change-verdict bad"}, danger),
+    hasVerdict && !(danger && color === "good") && el("p", {class: `change-verdict ${shade}`}, verdict),
+    answer.deferred && verdict !== sentence(answer.deferred) && el("p", {class: "warn"}, sentence(answer.deferred)),
+    drawUnfenced(answer.pending_fencing ?? []),
     notes.length > 0 && drawNotes(notes.slice(0, NOTES_MAX)),
     notes.length > NOTES_MAX && fold("notes", count(notes.length - NOTES_MAX, "more message"),
       pageNotes(notes.slice(NOTES_MAX), drawNotes)),
-    services.length > 0 && el("div", {class: "change-section"}, pageServices(services, drawServices),
-      services.some(one => !one.measured) &&
+    own.length > 0 && el("div", {class: "change-section"}, pageServices(own, drawServices),
+      own.some(one => !one.measured && !one.waits_for_fencing) &&
         el("p", {class: "dim help"}, "“At most” assumes the timeout of an operation that has not been measured yet.")),
+    pending.length > 0 && fold("pending", `${count(pending.length, "resource")} affected with or without this change`,
+      pagePending(pending, drawServices)),
     summary && el("p", null, summary),
     lines.length > 0 && (summary ? fold("difference", "Difference", drawLines()) : section("Difference", drawLines())),
-    steps.length > 0 && fold("steps", `${count(steps.length, "action")}: ${tasksOf(steps)}`, pageSteps(steps, drawSteps)),
-    stopped.length > 0 && fold("stopped", `${count(stopped.length, "resource")} will not be running afterwards`,
+    steps.length > 0 && (danger ? section(tasks, pageSteps(steps, drawSteps)) : fold("steps", tasks, pageSteps(steps, drawSteps))),
+    stopped.length > 0 && fold("stopped", stoppedSummaryOf(stopped, services),
       pageStopped(stopped, shown => el("ul", {class: "change-steps"}, shown.map(one =>
         el("li", null, one.resource, el("span", {class: "dim"}, `: ${one.reason}`)))))),
   ];
@@ -142,16 +172,20 @@ export function progressOf(preview) {
     status.resources.forEach(one => instances.get(configuredId(one.id))?.push(one));
     const open = services.map(one => [one.service, shortfallOf(one, instances.get(configuredId(one.service)))])
       .filter(([, problem]) => problem);
+    const {deferred} = preview.answer ?? {};
+    const {problems} = healthOf({status});
     const [color, text] = !status.cluster.idle ? ["warn", "The cluster is still carrying out actions …"]
       : open.length ? ["bad",
         `The cluster is idle, but ${open.length} of ${count(services.length, "resource")} did not end up as planned.`]
-      : ["good", `The cluster is idle.${services.length ? ` ${count(services.length, "resource")} ended up as planned.` : ""}`];
+      : [deferred ? "warn" : "good", `The cluster is idle.${services.length ? ` ${count(services.length, "resource")} ended up as planned.` : ""}`];
     return [
+      deferred && el("p", {class: "change-verdict warn"}, sentence(deferred)),
       el("p", {class: `change-verdict ${color}`}, text),
+      drawUnfenced(status.nodes.filter(node => node.unclean).map(node => node.name)),
       open.length > 0 && page(open, shown => el("ul", {class: "change-steps"}, shown.map(([id, problem]) =>
         el("li", null, link(id, "resource", configuredId(id)), `: ${problem}`)))),
-      status.cluster.idle && status.problems.length > 0 &&
-        el("p", null, `The cluster reports ${count(status.problems.length, "problem")}; see the `, link("overview"), "."),
+      status.cluster.idle && problems.length > 0 &&
+        el("p", null, `The cluster reports ${count(problems.length, "problem")}; see the `, link("overview"), "."),
     ];
   };
 }

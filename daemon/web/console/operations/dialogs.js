@@ -21,13 +21,13 @@ const summaryOf = (title, {ends, duration, date}) => ({
 })[ends];
 
 /* draw(form) returns the fields, and requestOf(values) the action. */
-function ask(title, {values, draw, requestOf, confirm}) {
+function ask(title, {values, draw, requestOf, confirm, danger}) {
   const form = new Form(values);
   const onRejected = ({message}) =>
     form.reject(message, message.includes("--for") ? form.values.ends : null);
   const onSubmit = async () => {
     const summary = summaryOf(title, form.values);
-    if (await propose(title, requestOf(form.values), {confirm, onRejected, summary})) dialog.close();
+    if (await propose(title, requestOf(form.values), {confirm, danger, onRejected, summary})) dialog.close();
   };
   const dialog = openDialog(title, () =>
     form.draw({submit: "Preview", onSubmit, controls: button("Cancel", () => dialog.close())}, draw(form)));
@@ -91,5 +91,5 @@ export function askBan(resource, places) {
 
 /* Shows a warning first. After the preview, the user must type 'confirm'. */
 export const warn = (title, request, confirm, text) => ask(title, {
-  confirm, draw: () => el("p", {class: "bad"}, el("strong", null, text)), requestOf: () => request,
+  confirm, danger: text, draw: () => el("p", {class: "bad"}, el("strong", null, text)), requestOf: () => request,
 });
