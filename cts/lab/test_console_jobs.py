@@ -123,11 +123,16 @@ class Jobs(ConsoleTest):
         self.good("job", "submit", "--name", "theirs", "--with", "nothing", "--", "true")
         self.fill_job("sleep 1000", "single")
         console.value(LOSE_RESPONSE)
-        for expected in ("No response", "already received"):
-            console.choose("Preview")
+        for button, expected in (("Preview", "No response"), ("Preview again", "already received")):
+            console.choose(button)
             console.choose("Apply")
             console.wait_text("dialog", expected)
-            console.choose("Close")
+        console.choose("Close")
+        console.choose("Preview")
+        console.wait_text("#page form [role=alert]", "may have been submitted already")
+        console.choose("Preview")
+        console.wait_text("#plan", "single")
+        console.choose("Cancel")
         number = self.wait_job("single", state="running")["id"]
         theirs = self.jobs("theirs")[0]["id"]
         console.go("jobs")
@@ -160,7 +165,7 @@ class Jobs(ConsoleTest):
         self.good("configure", "location", "account", "report", "inf:", "node2")
         self.settle()
         number = self.lab.muster("node2", "schedule", "run", "--wait", "report").stdout.strip()
-        self.assertEqual(self.good("job", "output", number), "<b>/home/anna</b> it\n")
+        self.assertEqual(self.good("job", "output", number), "<b>/var/lib/anna</b> it\n")
         console.wait_text("#schedules", "Succeeded")
         self.check_page("schedules")
         console.choose("Jobs of report")

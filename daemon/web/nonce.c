@@ -36,7 +36,7 @@ mu_web_nonces_claim(struct mu_web_nonces *nonces, const char *nonce, struct mu_e
         }
         if (found == digest) {
             mu_errbuf_set(err, "this request was already received, and was not repeated; check "
-                               "whether it took effect, and if not, reload the page");
+                               "whether it took effect, and if not, start again");
             return -EALREADY;
         }
     }

@@ -83,6 +83,7 @@ class Change {
     if (this.phase !== "ready") return;
     /* run() sends nothing then, so its error is a certain failure. */
     const isBlocked = Boolean(doubtOf(state));
+    this.options.onApply?.();
     this.enter("applying");
     const result = await run({...this.action, preview: false, revision: this.revision,
                               message: reason || this.options.message || null}).catch(error => ({error}));
@@ -175,6 +176,7 @@ class Change {
  * summary      a sentence to show in place of the difference
  * danger       a warning that heads the preview, in place of a reassuring verdict
  * describe     gets the answer of the dry run, and returns further elements for the preview
+ * onApply      is called before the change is sent
  * onRejected   gets the error if the preview fails; the dialog then closes instead of showing it
  * isStrict     an error that does not stop the command, such as a missing parameter, fails the preview */
 export const propose = (title, request, options = {}) => new Change(title, request, options).closed;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Submit: the form for a new job.
  *
- * Invariant: one form submits at most one job. All of its requests have the same nonce, so neither
- * the user nor the browser can repeat a submission whose response was lost. */
+ * Invariant: a submission whose response was lost is not repeated unknowingly. The requests of one
+ * dialog have the same nonce, and the form warns before it opens another. */
 
 import {may} from "../core/access.js";
-import {ask, credentials} from "../core/api.js";
+import {ask} from "../core/api.js";
 import {goAfter, propose} from "../core/change.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
@@ -40,21 +40,20 @@ const choices = (none, names) => [["", none], ...names];
 
 export default function open() {
   const form = new Form();
-  const nonce = newNonce();
   let isProposing = false;
-  let login = null; /* In which the nonce was last used; another one does not know it. */
+  let wasSent = false;
 
   const onSubmit = async values => {
     if (isProposing) return;
-    const previous = login;
-    login = JSON.stringify(credentials());
-    if (previous && previous !== login) {
-      return form.reject("you have logged in again, and the job may have been submitted before that; " +
-                         "check the list of jobs, then choose Preview again");
+    if (wasSent) {
+      wasSent = false;
+      return form.reject("the job may have been submitted already; check the list of jobs in another tab, " +
+                         "and choose Preview again only if it is not there");
     }
     isProposing = true;
-    const result = await propose("Submit job", requestOf(values, nonce), {
-      message: false, describe: drawJobsPreview, onRejected: error => form.reject(error.message, fieldOf(error))});
+    const result = await propose("Submit job", requestOf(values, newNonce()), {
+      message: false, describe: drawJobsPreview, onApply: () => { wasSent = true; },
+      onRejected: error => form.reject(error.message, fieldOf(error))});
     isProposing = false;
     goAfter(result, "job", result?.answer.id);
   };
