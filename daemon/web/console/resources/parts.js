@@ -52,7 +52,7 @@ export function primitiveParts(form, {element, agent, metadata, options}) {
   const own = metadata.parameters.filter(one => !targets.some(({name}) => name === one.name));
   const parameters = [
     titled("Parameters", new Settings(form, {
-      ...common, noun: "parameter", except: targets, isFirst,
+      ...common, noun: "parameter", except: targets, isFirst, isUnsure: Boolean(metadata.problem),
       settings: own.sort((a, b) => loginRank(a) - loginRank(b))})),
     titled("Nodes to fence", new Settings(form, {
       ...common, owner: isDevice ? element : null, noun: "fencing option", settings: targets, isClosed: true,

@@ -44,8 +44,10 @@ export class Settings {
    * isFirst    (setting, index): whether it is shown although it is neither set nor required
    * noun       for the fold, as in "12 more parameters"
    * isOpen     whether the user can add a name that is not among the settings
-   * isClosed   whether pairs with other names are left to another part */
-  constructor(form, {owner, tag, settings, noun, except = [], isFirst = () => false, isOpen = false, isClosed = false}) {
+   * isClosed   whether pairs with other names are left to another part
+   * isUnsure   whether pairs with other names might be secrets */
+  constructor(form, {owner, tag, settings, noun, except = [], isFirst = () => false, isOpen = false, isClosed = false,
+                     isUnsure = false}) {
     const stored = readPairs(owner, tag);
     const known = new Set([...settings, ...except].flatMap(one => [one.name, one.oldName]));
     const valueOf = one => stored.get(one.name) ?? stored.get(one.oldName);
@@ -54,7 +56,7 @@ export class Settings {
     this.sharers = sharersOf(owner, tag);
     this.entries = [];
     [...settings.filter(one => !one.isObsolete || valueOf(one) !== undefined),
-     ...[...stored.keys()].filter(name => !isClosed && !known.has(name)).map(name => ({name}))]
+     ...[...stored.keys()].filter(name => !isClosed && !known.has(name)).map(name => ({name, isSecret: isUnsure}))]
       .forEach((setting, i) => this.add(setting, valueOf(setting), isFirst(setting, i)));
     const rank = ({setting}) => setting.isRequired ? 0 : setting.isDeprecated || setting.isAutomatic ? 2 : 1;
     this.entries.sort((a, b) => rank(a) - rank(b));
