@@ -142,17 +142,15 @@ class Day(ConsoleTest):
 
     def run_job(self):
         console = self.console
-        # /home is this machine's, so a file there would outlive the lab.
-        self.lab.shell("node2", "install -o anna /dev/null /run/ledger")
         self.choose("Jobs", "New job")
-        console.fill("Command or script", "echo ran >>/run/ledger; echo hello from $(id -un)")
+        console.fill("Command or script", "echo ran >>ledger; echo hello from $(id -un)")
         console.fill("Node", "node2")
         self.choose("Preview", "Apply")
         console.wait("!!document.querySelector('#output') || /Done/.test(document.querySelector('#outcome')?.innerText)")
         if console.has("Close"):
             self.choose("Close")
         console.wait_text("#output", "hello from anna")
-        self.assertEqual(self.lab.shell("node2", "cat /run/ledger"), "ran\n")
+        self.assertEqual(self.lab.shell("node2", "cat ~anna/ledger"), "ran\n")
 
     def keep_maintenance(self):
         console = self.console

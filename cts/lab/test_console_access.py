@@ -71,7 +71,7 @@ class Access(ConsoleTest):
         lab = cls.lab
         address = serve(lab, "node2", USERS)
         for node in "node1", "node3":
-            lab.shell(node, f"useradd -m -u {lab.shell('node2', 'id -u anna').strip()} anna")
+            lab.shell(node, f"useradd -m -b /var/lib -u {lab.shell('node2', 'id -u anna').strip()} anna")
         lab.muster("node2", "--force", "configure", "load", "update", "-", text=CONFIGURATION)
         cls.old = json.loads(lab.muster("node2", "api", "revisions").stdout)["current"]
         lab.muster("node2", "--force", "resource", "param", "db", "set", "password", "s3cret-now")
