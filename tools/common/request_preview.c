@@ -214,6 +214,32 @@ probed(struct mu_arena *arena, const struct mu_status *before,
     return snapshot;
 }
 
+/* A request can release actions that were waiting. Returns 'after' without the operations
+ * that began in that way, so that they are planned as effects of the request. */
+static const struct mu_snapshot *
+without_new_flights(struct mu_arena *arena, const struct mu_status *before,
+                    const struct mu_snapshot *after)
+{
+    struct mu_snapshot *snapshot = mu_arena_copy(arena, after, sizeof(*after));
+    struct mu_status *status = mu_arena_copy(arena, after->status, sizeof(*status));
+
+    status->flights = mu_arena_new(arena, struct mu_status_flight, status->flights_count + 1);
+    status->flights_count = 0;
+    for (uint32_t i = 0; i < after->status->flights_count; i++) {
+        const struct mu_status_flight *one = &after->status->flights[i];
+        bool is_kept = !one->op.resource; /* A fencing might be the request itself. */
+
+        for (uint32_t k = 0; k < before->flights_count && !is_kept; k++) {
+            is_kept = before->flights[k].op_id == one->op_id;
+        }
+        if (is_kept) {
+            status->flights[status->flights_count++] = *one;
+        }
+    }
+    snapshot->status = status;
+    return snapshot;
+}
+
 static void
 show(struct mu_tool *tool, struct mu_pending_preview change, struct mu_text_buffer *text)
 {
@@ -294,6 +320,7 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
         return mu_tool_fail(tool, "%s", refusal);
     }
     after = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
+    after = without_new_flights(arena, before->status, after);
     mu_text_buffer_init(&text, arena);
     tell(before->status, after->status, &text);
     if (is_cleanup) {
