@@ -175,6 +175,8 @@ class TwoNodes(Minority):
                       "a dry run reports the refusal")
         self.assertNotIn("refused", self.done("--dry-run", "configure", "property",
                                               "fencing-timeout=77s").stderr)
+        self.assertIn("is kept until that node is fenced",
+                      self.good("--format", "json", "resource", "cleanup", "web"))
         self.good("node", "clearstate", "node2", "--yes")
         self.good("node", "attribute", "node1", "set", "site", "north")
         self.assertNotIn("Stopped", self.good("configure", "show", "web"))

@@ -293,6 +293,18 @@ cleanup_answer(const struct mu_state *state, const char *name, bool is_changed,
                       unreached->name);
         return -EHOSTUNREACH;
     }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if ((!*name || strcmp(name, node->name) == 0) && node->state == MU_NODE_STATE_UNCLEAN &&
+            mu_state_level(state) >= MU_FEATURE_UNCLEAN_HISTORY) {
+            mu_errbuf_set(err,
+                          "%s, except that the history of what might still run on node \"%s\" "
+                          "is kept until that node is fenced",
+                          is_changed ? "failures cleared" : "nothing to clean up", node->name);
+            return 0;
+        }
+    }
     mu_errbuf_set(err, is_changed ? "failures cleared; the resource state will "
                                     "be probed again"
                                   : "nothing to clean up");
