@@ -71,7 +71,8 @@ class Change {
       if (preview.code !== 0) throw new CommandError(preview);
       if (flaw) throw new CommandError({...preview, answer: {...answer, error: flaw.text}});
       const isUnchanged = answer.unchanged && !("plan" in answer);
-      this.enter(isUnchanged ? "unchanged" : answer.refusals ? "refused" : "ready", {preview, drawPreview: previewOf(preview, this.options.summary)});
+      this.enter(isUnchanged ? "unchanged" : answer.refusals ? "refused" : "ready",
+                 {preview, drawPreview: previewOf(preview, this.options.summary)});
     } catch (error) {
       if (!onRejected || !this.isOpen) return this.enter("failed", {error});
       this.dialog.close();

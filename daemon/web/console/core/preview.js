@@ -21,7 +21,9 @@ const servicesOf = answer => [...answer?.services ?? answer?.plan?.services ?? [
   .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || lengthOf(b) - lengthOf(a));
 
 function effectOf(one) {
-  if (one.waits_for_fencing && one.kind !== "ends") return ["bad", "?", `unknown: waits for the fencing of ${one.waits_for_fencing}`];
+  if (one.waits_for_fencing && one.kind !== "ends") {
+    return ["bad", "?", `unknown: waits for the fencing of ${one.waits_for_fencing}`];
+  }
   return {
     ends: ["bad", "■", one.promotion ? "no instance stays promoted" : "stops and stays down"],
     pauses: ["warn", "◐", `${one.promotion ? "no promoted instance" : "down"} for ${timeOf(one)}`],
@@ -54,15 +56,16 @@ function verdictOf(answer, services, steps) {
     stops.length && `${count(stops.length, "resource")} will stop.`,
     stops.length < ends.length && `${count(ends.length - stops.length, "resource")} will have no promoted instance.`,
     blocker && `${count(pauses.length, "resource")} will be interrupted, possibly until ${blocker} is fenced.`,
-    pauses.length && !blocker && `${count(pauses.length, "resource")} will be interrupted for ${pauses.length > 1 ? "up to " : ""}` +
+    pauses.length && !blocker &&
+      `${count(pauses.length, "resource")} will be interrupted for ${pauses.length > 1 ? "up to " : ""}` +
       (pauses.length > 1 ? `${duration(lengthOf(pauses[0]))}.` : `${timeOf(pauses[0])}.`),
   ].filter(Boolean);
   if (losses.length) return [ends.length ? "bad" : "warn", losses.join(" ") + doubt];
   if (doubt) return ["warn", `No downtime is known.${doubt}`];
   if (answer.deferred) return ["warn", sentence(answer.deferred)];
   if (answer.balance) return ["warn", sentence(answer.balance)];
-  if (steps.some(step => ["reboot", "off"].includes(step.task) && !answer.pending_fencing?.includes(step.node))) return ["warn",
-    "A node will be fenced. All that runs on it will stop."];
+  const isNewFencing = step => ["reboot", "off"].includes(step.task) && !answer.pending_fencing?.includes(step.node);
+  if (steps.some(isNewFencing)) return ["warn", "A node will be fenced. All that runs on it will stop."];
   if (answer.pending_fencing || services.some(one => one.pending)) return ["warn",
     "A recovery is already pending. This change interrupts no further resource."];
   return ["good", answer.assumption ? `No resource is interrupted, if ${answer.assumption}.` : "No resource is interrupted."];
@@ -123,7 +126,8 @@ export function previewOf(preview, summary) {
   /* What the cluster takes back by itself is a means, not the change. */
   const lines = `${answer.reverts ? "" : answer.difference ?? ""}${answer.state ?? ""}`.split("\n").filter(Boolean);
   const [own, pending] = [false, true].map(isPending => services.filter(one => Boolean(one.pending) === isPending));
-  const [pageNotes, pageServices, pagePending, pageLines, pageSteps, pageStopped] = [20, 8, 8, 100, 20, 20].map(size => pager(size));
+  const [pageNotes, pageServices, pagePending, pageLines, pageSteps, pageStopped] =
+    [20, 8, 8, 100, 20, 20].map(size => pager(size));
   /* Green above a warning would invite the user to skip it. */
   const shade = color === "good" && notes.some(([its]) => its !== "dim") ? "warn" : color;
   const tasks = `${count(steps.length, "action")}: ${tasksOf(steps)}`;
@@ -143,7 +147,8 @@ export function previewOf(preview, summary) {
       pagePending(pending, drawServices)),
     summary && el("p", null, summary),
     lines.length > 0 && (summary ? fold("difference", "Difference", drawLines()) : section("Difference", drawLines())),
-    steps.length > 0 && (danger ? section(tasks, pageSteps(steps, drawSteps)) : fold("steps", tasks, pageSteps(steps, drawSteps))),
+    steps.length > 0 && (danger ? section(tasks, pageSteps(steps, drawSteps))
+                                : fold("steps", tasks, pageSteps(steps, drawSteps))),
     stopped.length > 0 && fold("stopped", stoppedSummaryOf(stopped, services),
       pageStopped(stopped, shown => el("ul", {class: "change-steps"}, shown.map(one =>
         el("li", null, one.resource, el("span", {class: "dim"}, `: ${one.reason}`)))))),
@@ -177,7 +182,8 @@ export function progressOf(preview) {
     const [color, text] = !status.cluster.idle ? ["warn", "The cluster is still carrying out actions …"]
       : open.length ? ["bad",
         `The cluster is idle, but ${open.length} of ${count(services.length, "resource")} did not end up as planned.`]
-      : [deferred ? "warn" : "good", `The cluster is idle.${services.length ? ` ${count(services.length, "resource")} ended up as planned.` : ""}`];
+      : [deferred ? "warn" : "good",
+        `The cluster is idle.${services.length ? ` ${count(services.length, "resource")} ended up as planned.` : ""}`];
     return [
       deferred && el("p", {class: "change-verdict warn"}, sentence(deferred)),
       el("p", {class: `change-verdict ${color}`}, text),
