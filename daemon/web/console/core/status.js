@@ -85,3 +85,6 @@ export const isFencing = item => item.below.length ? item.below.every(isFencing)
 
 /* The node that serves the console, for a sentence. */
 export const localNodeOf = status => status?.cluster.local ? `node "${status.cluster.local}"` : "this node";
+
+/* The fencing operations that are pending and have failed at least once. */
+export const failingFences = ({fencing = []}) => fencing.filter(one => !one.ended && one.reason);

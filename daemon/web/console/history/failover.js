@@ -6,6 +6,7 @@ import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {briefly, clock, duration} from "../core/format.js";
 import {now, query, state} from "../core/state.js";
+import {failingFences} from "../core/status.js";
 import {failure, pathTo} from "../core/widgets.js";
 
 /* The end of a failover is no event, so views poll until then. */
@@ -85,15 +86,16 @@ function barsOf(timeline, plan) {
   const running = (plan?.flights ?? []).filter(one => one.task !== "monitor").map(one => ({
     text: actionText(one), from: Math.min(to, startOf(one, timeline)), to,
     kind: one.resource ? one.task : "fence", isRunning: true,
+    isFailing: !one.resource && failingFences(state.status).some(fence => fence.target === one.node),
   }));
   return [...finished, ...running].sort((a, b) => a.from - b.from || a.to - b.to);
 }
 
 function drawBar(bar, endMs) {
   const percent = ms => `${ms / endMs * 100}%`;
-  const note = bar.isRunning ? "running" : bar.kind === "failed" && "failed";
+  const note = bar.isFailing ? "failing; retrying" : bar.isRunning ? "running" : bar.kind === "failed" && "failed";
   return el("li", null,
-    el("span", null, bar.text, note && el("span", {class: bar.isRunning ? "dim" : "bad"}, ` (${note})`)),
+    el("span", null, bar.text, note && el("span", {class: bar.isRunning && !bar.isFailing ? "dim" : "bad"}, ` (${note})`)),
     el("span", {class: "history-track", "aria-hidden": "true"},
       el("span", {class: "history-bar", "data-kind": bar.kind, "data-running": bar.isRunning,
                   style: {left: `min(${percent(bar.from)}, 100% - 3px)`, width: percent(bar.to - bar.from)}})),

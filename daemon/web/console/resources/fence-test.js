@@ -7,8 +7,11 @@ import {read} from "../core/api.js";
 import {openDialog} from "../core/dialog.js";
 import {el} from "../core/dom.js";
 import {briefly, count, sentence} from "../core/format.js";
-import {redraw} from "../core/state.js";
-import {loaded, pager, stateMark, table} from "../core/widgets.js";
+import {redraw, state} from "../core/state.js";
+import {failingFences} from "../core/status.js";
+import {loaded, nodeLink, pager, stateMark, table} from "../core/widgets.js";
+
+const FAILING_MAX = 5;
 
 const faultOf = way => !way.good ? way.text
   : [way.lease?.problem, ...way.lease?.missing?.map(text => `missing: ${text}`) ?? []].filter(Boolean).join("; ");
@@ -38,6 +41,11 @@ const drawRows = rows => table("Test results", ["Node", "Device", "Checked from"
     : ["good", "✓", row.lease ? "Armed" : `Responds; power is ${row.state}`]),
 ]})));
 
+/* A device can answer queries and still fail to fence. */
+export const drawFailingFences = () => failingFences(state.status).slice(0, FAILING_MAX).map(one =>
+  el("p", {class: "card bad"}, `Fencing (${one.action}) of `, one.target ? nodeLink(one.target) : "a removed node",
+    ` is failing${one.device && !one.by_lease ? ` with device ${one.device}` : ""} (attempt ${one.attempt}): ${one.reason}`));
+
 /* Tests one device, or all if 'device' is null. */
 export function testFencing(device) {
   const test = {};
@@ -52,6 +60,7 @@ export function testFencing(device) {
   openDialog(device ? `Test ${device}` : "Test fencing", () => [
     el("p", {class: "dim"}, "The test asks the devices for the power state of their nodes. It powers nothing off, " +
       "so it cannot prove that a device is permitted to do so."),
+    drawFailingFences(),
     el("div", {id: "fence-test", class: "stack", role: "status"}, loaded(test, draw)),
   ]);
   read("fence-check").then(value => { test.value = value; }, error => { test.error = error; }).finally(redraw);

@@ -10,7 +10,7 @@ import {query, state} from "../core/state.js";
 import {configuredId, isFenceDevice, noteOf, stateOf, tallyOf} from "../core/status.js";
 import {button, card, failure, heading, link, linkButton, nodeLink, pager, pathTo, resourceLink, stateMark,
         table} from "../core/widgets.js";
-import {testFencing} from "./fence-test.js";
+import {drawFailingFences, testFencing} from "./fence-test.js";
 
 const RECENT_COUNT = 10;
 
@@ -94,7 +94,7 @@ export default () => {
       heading("Fencing",
         mayTest && (devices.size > 0 || cluster.self_fencing) && button("Test all", () => testFencing(null)),
         may("new-resource") && linkButton("Add fence device", "new-fence-device")),
-      drawWarnings(cluster),
+      drawFailingFences(), drawWarnings(cluster),
       card("Fence devices", configured.error && failure(configured.error), !devices.size ? drawAdvice(cluster.self_fencing)
         : page([...devices], shown => table("Fence devices",
           ["Device", "State", "Can fence", el("span", {class: "unseen"}, "Actions")],
