@@ -60,7 +60,12 @@ const drawView = () => guarded(() => {
 function draw() {
   if (!state.me || !view) return false;
   if (state.status) refreshPermissions();
+  const focused = document.activeElement;
   patch($("page"), drawFrame(view, state.status && drawView(), leave));
+  /* A control can go with the state that it has changed, as "Stop" does. */
+  if (!focused.isConnected && document.activeElement === document.body) {
+    document.querySelector("#page h1")?.focus({preventScroll: true});
+  }
   drawDialogs();
   return true;
 }

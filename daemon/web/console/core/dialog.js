@@ -17,6 +17,9 @@ export function openDialog(title, draw, onClose) {
     element.remove();
     onClose?.();
     redraw();
+    /* After that redraw: the control that opened the dialog might be gone. */
+    setTimeout(() => document.activeElement === document.body &&
+      document.querySelector("#page h1")?.focus({preventScroll: true}));
   };
   const element = el("dialog", {"aria-labelledby": id, onclose: close});
   dialogs.set(element, {close, draw: () => el("div", {class: "stack"},
