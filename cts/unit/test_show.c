@@ -970,7 +970,9 @@ START_TEST(an_unclean_member_is_not_called_lost)
 {
     nodes[2].state = MU_NODE_STATE_UNCLEAN;
     ck_assert_ptr_nonnull(strstr(problem_field("node3", "text"), "online, but must be fenced"));
+    ck_assert_str_eq(problem_field("node3", "remedy"), "(none)");
     state.members_count = 2;
+    ck_assert_str_eq(problem_field("node3", "remedy"), "clearstate");
     ck_assert_ptr_nonnull(strstr(problem_field("node3", "text"), "was lost"));
 }
 END_TEST

@@ -19,7 +19,7 @@ struct mu_problem {
     const char *text;
     const char *next;
     const char *clear;
-    const char *remedy; /* For programs: "cleanup" (of 'what'), "add-fence-device", or null. */
+    const char *remedy; /* For programs, or null; see "problems" in muster-api(7). */
     int64_t since_ms;
 };
 

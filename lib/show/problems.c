@@ -344,6 +344,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                         : "its resources are recovered when it is fenced or "
                           "confirmed off",
             .clear = mu_show_remote_confirmation(report->sight, node->id, report->arena),
+            .remedy = takeover || mu_state_find_member(state, node->id) ? NULL : "clearstate",
             .since_ms = node->since_ms});
 }
 

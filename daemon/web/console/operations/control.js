@@ -26,6 +26,11 @@ export const startMaintenance = (name, target) => control("Start maintenance", (
     ends: "duration",
   }));
 
+export const confirmOffControl = (name, label = "Confirm power-off") => control(label, ({warn}) =>
+  warn(`Confirm that ${name} is off`, {do: "clearstate", node: name}, name,
+    `Confirm only if you have verified that node "${name}" is powered off. The cluster immediately starts its ` +
+    "resources elsewhere. If the node is still running, this can corrupt shared data."), {class: "danger"});
+
 export function releaseControl() {
   const paused = state.status.nodes.filter(node => node.fencing_paused);
   return state.status.cluster.remote_fencing_paused && may("fence", paused[0]?.name) && control("Release fencing", ({warn}) =>

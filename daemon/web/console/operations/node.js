@@ -10,7 +10,7 @@ import {flatten, isRemote, nodeState, treeOf} from "../core/status.js";
 import {card, facts, heading, link, loaded, pager, resourceLink, stateMark, table} from "../core/widgets.js";
 import {roleOf} from "../overview/nodes.js";
 import {problemList} from "../overview/problems.js";
-import {action, control, orReadOnly, releaseControl, startMaintenance} from "./control.js";
+import {action, confirmOffControl, control, orReadOnly, releaseControl, startMaintenance} from "./control.js";
 import {cpuOf, loadOf, memoryOf} from "./nodes.js";
 import {overrideList} from "./overrides.js";
 import {COLUMNS, resourceRow} from "./resources.js";
@@ -23,10 +23,7 @@ function fencingControls({name, unclean, fencing_paused: isPaused}) {
     control("Fence", ({warn}) => warn(`Fence ${name}`, {do: "fence", node: name}, name,
       `Node "${name}" is powered off or rebooted at once, without stopping its resources.` +
       (isLocal ? " This node serves the console; you will have to continue on another node." : "")), {class: "danger"}),
-    unclean && control("Confirm power-off", ({warn}) =>
-      warn(`Confirm that ${name} is off`, {do: "clearstate", node: name}, name,
-        `Confirm only if you have verified that node "${name}" is powered off. The cluster immediately starts its ` +
-        "resources elsewhere. If the node is still running, this can corrupt shared data."), {class: "danger"}),
+    unclean && !isLocal && confirmOffControl(name),
     isPaused && releaseControl(),
   ];
 }

@@ -8,7 +8,7 @@ import {problemsOf, WHATS_MAX} from "../core/health.js";
 import {age, state} from "../core/state.js";
 import {configuredId} from "../core/status.js";
 import {linkButton, nodeLink, pager, resourceLink} from "../core/widgets.js";
-import {action} from "../operations/control.js";
+import {action, confirmOffControl} from "../operations/control.js";
 
 const COLORS = {error: "bad", warning: "warn"};
 const PAGE_SIZE = 8;
@@ -29,10 +29,12 @@ function drawRemedy({what, whats, remedy, clear}) {
   const failed = remedy === "cleanup" ? [...new Set([...whats].map(configuredId))] : [];
   const cleanups = failed.filter(id => may("cleanup", id)).slice(0, WHATS_MAX).map(resource =>
     action(`Clean up ${resource}`, `Clean up ${resource}`, {do: "cleanup", resource}));
+  const lost = remedy === "clearstate" ? [...whats].filter(name => may("fence", name)).slice(0, WHATS_MAX) : [];
+  const controls = [...cleanups, ...lost.map(name => confirmOffControl(name, `Confirm power-off of ${name}`))];
   const other = remedy === "add-fence-device" ? may("new-resource") && linkButton("Add fence device", "new-fence-device")
     : !remedy && VIEWS.has(what) && linkButton(...VIEWS.get(what));
-  return [clear && !cleanups.length && el("p", null, "Clear with ", el("code", null, clear)),
-          (cleanups.length > 0 || other) && el("div", {class: "row"}, cleanups, other)];
+  return [clear && !controls.length && el("p", null, "Clear with ", el("code", null, clear)),
+          (controls.length > 0 || other) && el("div", {class: "row"}, controls, other)];
 }
 
 const problemCard = one => el("li", {class: `card ${COLORS[one.severity] || "dim"}`, key: one.key},
