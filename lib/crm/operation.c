@@ -201,3 +201,55 @@ mu_operation_trace(struct mu_doc *cib, const struct mu_operation_trace *trace,
     }
     return mu_edit_end(&edit, r);
 }
+
+static int32_t
+depth_parse(const char *text)
+{
+    int32_t depth;
+
+    return text && mu_text_parse_score(text, &depth) == 0 ? depth : 0;
+}
+
+/* Returns the depth whose advice applies: the greatest that does not exceed 'level', or else the
+ * least. */
+static int32_t
+depth_choose(const struct mu_verify_agent *agent, const char *name, int32_t level)
+{
+    int32_t least = INT32_MAX;
+    int32_t best = -1;
+
+    for (size_t i = 0; i < agent->actions_count; i++) {
+        int32_t depth = depth_parse(agent->actions[i].depth);
+
+        if (strcmp(agent->actions[i].name, name) == 0) {
+            least = depth < least ? depth : least;
+            best = depth <= level && depth > best ? depth : best;
+        }
+    }
+    return best < 0 ? least : best;
+}
+
+const char *
+mu_operation_find_longer_timeout(const struct mu_verify_agent *agent,
+                                 const struct mu_doc_element *op, const char *level)
+{
+    const char *name = mu_doc_get(op, "name");
+    const char *timeout = mu_doc_get(op, "timeout");
+    int32_t depth = depth_choose(agent, name, depth_parse(level));
+    int64_t timeout_ms;
+    int64_t advised_ms;
+
+    if (!timeout || mu_text_parse_duration(timeout, &timeout_ms) != 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < agent->actions_count; i++) {
+        const struct mu_verify_action *action = &agent->actions[i];
+
+        if (strcmp(action->name, name) == 0 && action->timeout &&
+            depth_parse(action->depth) == depth &&
+            mu_text_parse_duration(action->timeout, &advised_ms) == 0 && timeout_ms < advised_ms) {
+            return action->timeout;
+        }
+    }
+    return NULL;
+}

@@ -36,4 +36,9 @@ MU_NODISCARD int mu_operation_trace(struct mu_doc *cib,
                                     const struct mu_operation_trace *trace,
                                     struct mu_report *report);
 
+/* Returns the timeout that 'agent' recommends for the named <op> at the OCF_CHECK_LEVEL 'level'
+ * (null means 0), if the <op> sets a shorter one; else null. */
+const char *mu_operation_find_longer_timeout(const struct mu_verify_agent *agent,
+                                             const struct mu_doc_element *op, const char *level);
+
 #endif /* MU_CRM_OPERATION_H */

@@ -14,6 +14,7 @@
 #include "crm/alert_check.h"
 #include "crm/bundle_check.h"
 #include "crm/lease_check.h"
+#include "crm/operation.h"
 #include "crm/opposite_check.h"
 #include "crm/refs.h"
 #include "crm/remote_check.h"
@@ -851,63 +852,21 @@ op_effects_check(struct verify *verify, const struct mu_doc_element *primitive,
     op_sets_check(verify, id, op, agent);
 }
 
-static int32_t
-depth_parse(const char *text)
-{
-    int32_t depth;
-
-    return text && mu_text_parse_score(text, &depth) == 0 ? depth : 0;
-}
-
-/* Returns the depth whose advice applies to 'op': the greatest that does not exceed its
- * OCF_CHECK_LEVEL, or else the least. */
-static int32_t
-depth_choose(struct verify *verify, const struct mu_doc_element *primitive,
-             const struct mu_doc_element *op, const struct mu_verify_agent *agent)
-{
-    const char *own = parameter_get(verify, op, "OCF_CHECK_LEVEL");
-    int32_t level = depth_parse(own ? own : parameter_get(verify, primitive, "OCF_CHECK_LEVEL"));
-    int32_t least = INT32_MAX;
-    int32_t best = -1;
-
-    for (size_t i = 0; i < agent->actions_count; i++) {
-        int32_t depth = depth_parse(agent->actions[i].depth);
-
-        if (strcmp(agent->actions[i].name, mu_doc_get(op, "name")) == 0) {
-            least = depth < least ? depth : least;
-            best = depth <= level && depth > best ? depth : best;
-        }
-    }
-    return best < 0 ? least : best;
-}
-
 static void
 timeout_check(struct verify *verify, const struct mu_doc_element *primitive,
               const struct mu_doc_element *op,
               const struct mu_verify_agent *agent)
 {
-    const char *name = mu_doc_get(op, "name");
-    const char *timeout = mu_doc_get(op, "timeout");
     const char *id = mu_doc_get(primitive, "id");
-    int32_t depth = depth_choose(verify, primitive, op, agent);
-    int64_t timeout_ms;
-    int64_t advised_ms;
+    const char *level = parameter_get(verify, op, "OCF_CHECK_LEVEL");
+    const char *advised = mu_operation_find_longer_timeout(
+        agent, op, level ? level : parameter_get(verify, primitive, "OCF_CHECK_LEVEL"));
 
-    for (size_t i = 0; i < agent->actions_count && timeout; i++) {
-        const struct mu_verify_action *action = &agent->actions[i];
-
-        if (strcmp(action->name, name) == 0 && action->timeout &&
-            depth_parse(action->depth) == depth &&
-            mu_text_parse_duration(timeout, &timeout_ms) == 0 &&
-            mu_text_parse_duration(action->timeout, &advised_ms) == 0 &&
-            timeout_ms < advised_ms) {
-            mu_report_warning(verify->report, NULL, id,
-                              "resource \"%.80s\": the timeout %s of operation "
-                              "%s is shorter than the %s that the agent "
-                              "recommends",
-                              id, timeout, name, action->timeout);
-            return;
-        }
+    if (advised) {
+        mu_report_warning(verify->report, NULL, id,
+                          "resource \"%.80s\": the timeout %s of operation %s is shorter than "
+                          "the %s that the agent recommends",
+                          id, mu_doc_get(op, "timeout"), mu_doc_get(op, "name"), advised);
     }
 }
 
