@@ -43,7 +43,8 @@ const drawRows = rows => table("Test results", ["Node", "Device", "Checked from"
 
 /* A device can answer queries and still fail to fence. */
 export const drawFailingFences = () => failingFences(state.status).slice(0, FAILING_MAX).map(one =>
-  el("p", {class: "card bad"}, `Fencing (${one.action}) of `, one.target ? nodeLink(one.target) : "a removed node",
+  el("p", {class: "card bad", key: `${one.action} ${one.target}`},
+    `Fencing (${one.action}) of `, one.target ? nodeLink(one.target) : "a removed node",
     ` is failing${one.device && !one.by_lease ? ` with device ${one.device}` : ""} (attempt ${one.attempt}): ${one.reason}`));
 
 /* Tests one device, or all if 'device' is null. */

@@ -21,10 +21,10 @@ function drawWarnings({fencing_enabled: isEnabled, faults = []}) {
     if (cause) byCause.set(cause, [...byCause.get(cause) ?? [], node]);
   }
   return [
-    isEnabled === false && el("p", {class: "card warn"},
+    isEnabled === false && el("p", {class: "card warn", key: "disabled"},
       "Fencing is disabled. A node that stops responding is assumed to be off, " +
       "so a resource might run twice and damage its data. Set fencing-enabled in the ", link("options", "options"), "."),
-    byCause.size > 0 && el("ul", {class: "card list bad"},
+    byCause.size > 0 && el("ul", {class: "card list bad", key: "faults"},
       [...byCause].slice(0, RECENT_COUNT).map(([cause, nodes]) => el("li", null, `${briefly(nodes)} ${cause}`))),
   ];
 }
