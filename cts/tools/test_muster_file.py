@@ -286,10 +286,9 @@ class FileTest(OnFile):
 
     def test_a_stop_in_maintenance_warns_that_it_waits(self):
         self.run_web_on_alpha()
-        self.assertNotIn("maintenance", self.run_tool("resource", "stop", "web", "--dry-run").stderr)
+        self.assertNotIn("maintenance", self.run_tool("resource", "stop", "web").stderr)
         self.good("configure", "property", "maintenance-mode=true")
-        self.assertNotIn("maintenance", self.run_tool("resource", "start", "web", "--dry-run").stderr)
-        self.assertIn("would stop only when", self.run_tool("resource", "stop", "web", "--dry-run").stderr)
+        self.assertNotIn("maintenance", self.run_tool("resource", "start", "web").stderr)
         self.assertIn("will stop only when", self.run_tool("resource", "stop", "web").stderr)
 
     def test_a_preview_warns_of_standby_on_the_last_node(self):

@@ -81,7 +81,8 @@ change_one(struct mu_cib_edit *edit, const struct resource_change *change,
     return -EINVAL;
 }
 
-/* A start or stop of an unmanaged resource is recorded, but has no effect yet. */
+/* A start or stop of an unmanaged resource is recorded, but has no effect yet. A preview says
+ * that by itself. */
 static int
 warn_of_delay(struct mu_cib_edit *edit, const struct resource_change *change)
 {
@@ -90,18 +91,17 @@ warn_of_delay(struct mu_cib_edit *edit, const struct resource_change *change)
     struct mu_forecast forecast;
     int code;
 
-    if (!edit->has_status || tool->is_status_hidden || tool->is_partial || tool->draft ||
-        (!is_stop && !mu_text_equal_or_null(change->role, "Started"))) {
+    if (tool->is_dry_run || !edit->has_status || tool->is_status_hidden || tool->is_partial ||
+        tool->draft || (!is_stop && !mu_text_equal_or_null(change->role, "Started"))) {
         return MU_TOOL_OK;
     }
     code = mu_forecast_make(tool, edit->doc, &forecast);
     for (size_t i = 0; i < change->ids_count && !code; i++) {
         if (mu_forecast_is_frozen(&forecast, change->ids[i], is_stop)) {
             mu_tool_warn(tool,
-                         "resource \"%s\" is in maintenance or unmanaged, so it %s %s only when "
-                         "the cluster manages it again",
-                         change->ids[i], tool->is_dry_run ? "would" : "will",
-                         is_stop ? "stop" : "start");
+                         "resource \"%s\" is in maintenance or unmanaged, so it will %s only "
+                         "when the cluster manages it again",
+                         change->ids[i], is_stop ? "stop" : "start");
         }
     }
     return code;
