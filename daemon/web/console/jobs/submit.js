@@ -48,7 +48,7 @@ export default function open() {
     if (wasSent) {
       wasSent = false;
       return form.reject("the job may have been submitted already; check the list of jobs in another tab, " +
-                         "and choose Preview again only if it is not there");
+                         "and choose Preview again only if it is missing");
     }
     isProposing = true;
     const result = await propose("Submit job", requestOf(values, newNonce()), {
