@@ -146,9 +146,8 @@ class Day(ConsoleTest):
         console.fill("Command or script", "echo ran >>ledger; echo hello from $(id -un)")
         console.fill("Node", "node2")
         self.choose("Preview", "Apply")
-        console.wait("!!document.querySelector('#output') || /Done/.test(document.querySelector('#outcome')?.innerText)")
-        if console.has("Close"):
-            self.choose("Close")
+        console.wait_text("#outcome", "Done")
+        self.choose("Close")
         console.wait_text("#output", "hello from anna")
         self.assertEqual(self.lab.shell("node2", "cat ~anna/ledger"), "ran\n")
 

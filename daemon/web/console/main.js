@@ -10,7 +10,7 @@ import {closeDialogs, drawDialogs} from "./core/dialog.js";
 import {el, patch} from "./core/dom.js";
 import {sentence} from "./core/format.js";
 import {fetchStatus, listen, refreshStatus, stopListening} from "./core/live.js";
-import {drawNow, onDraw, redraw, state} from "./core/state.js";
+import {drawNow, onDraw, painted, redraw, state} from "./core/state.js";
 import {guarded, heading} from "./core/widgets.js";
 import {drawFrame} from "./frame.js";
 import {findRoute} from "./routes.js";
@@ -127,6 +127,8 @@ async function begin() {
     Object.assign(state, {me, permissions});
     state.changes++;
     showPage();
+    await painted();
+    if (state.me !== me) return;
     listen(me.seen || 0);
     /* The status might be older than 'seen'. */
     refreshStatus();

@@ -51,10 +51,18 @@ function stampOf(refresh) {
   return {change: () => state.changes, revision, never: () => 0}[refresh]();
 }
 
+/* Resolves when the user sees what was drawn; a request before that would delay it. A page in
+ * the background is not painted. */
+export const painted = () => new Promise(done => {
+  requestAnimationFrame(() => setTimeout(done));
+  setTimeout(done, 100);
+});
+
 const RETRY_MS = 3000;
 
 async function reload(entry, load, pauseMs) {
   entry.isLoading = true;
+  await painted();
   try {
     Object.assign(entry, {value: await load(), error: null});
   } catch (error) {
