@@ -76,7 +76,7 @@ class History(ConsoleTest):
         console.choose("node3 was lost")
         console.wait_text("#waits", "Last error")
         console.wait_text("#waits", "start slow on")
-        console.wait_text("#timeline", "fence node3 (running)")
+        console.wait_text("#timeline", "fence node3 (failing; retrying)")
         self.lab.fence_mode("slow", 1000)
         console.wait_text("#waits", "The start of slow")
         console.wait(f"!document.querySelector('[data-running][data-kind=fence]') && {RUNNING}")
