@@ -392,7 +392,7 @@ START_TEST(a_service_is_unknown_until_the_remote_nodes_have_been_connected)
 {
     struct mu_sight sight;
     json_t *status;
-    const char *text;
+    const char *text = NULL;
 
     configure("", "<primitive id='unseen' class='lsb' type='x'/>");
     node_named("n3")->state = MU_NODE_STATE_UNKNOWN;

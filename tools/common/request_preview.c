@@ -296,10 +296,10 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     struct mu_arena *arena = &tool->arena;
     const struct mu_snapshot *before;
     const struct mu_snapshot *after;
-    struct mu_state *state;
+    struct mu_state *state = NULL;
     struct mu_text_buffer text;
     const char *refusal = NULL;
-    uint32_t coordinator;
+    uint32_t coordinator = 0;
     bool is_permitted = mu_client_authorize(tool, json_deep_copy(request), &refusal);
     bool is_cleanup =
         mu_field_is(request, "request", "cleanup") || mu_field_is(request, "request", "refresh");
