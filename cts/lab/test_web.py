@@ -195,7 +195,7 @@ class Web(LabTest):
         browser.choose("Move")
         browser.fill("Move to", target)
         browser.choose("Preview")
-        browser.wait_text("#plan", f"{at} to {target}")
+        browser.wait_text("#plan", f"{at} → {target}")
         browser.pictures("plan")
         self.assertEqual(self.resource("mail")["nodes"], [at])
         browser.apply()
