@@ -156,12 +156,13 @@ class Guides(guide.Runner):
         inside = ["nsenter", "-t", str(self.machines[host].init), "-n"]
         with Browser("--ignore-certificate-errors",
                      place=lambda command: ([*inside, *command], os.environ)) as browser:
-            browser.look(1100, 620, is_dark=False)
+            browser.look(1200, 800, is_dark=False)
             browser.open("https://127.0.0.1:7630/")
             browser.log_in("anna", "change-me")
             browser.wait_text("body", "fence-node3")
+            browser.wait("!document.body.innerText.includes('Loading')")
             if os.environ.get("GUIDE_SCREENSHOTS"):
-                browser.picture(f"{guide.DOC}/images/{name}.png")
+                browser.picture(f"{guide.DOC}/images/{name}.png", is_whole=False)
 
     def event_crash(self, name):
         self.controllers[name].connect(None)
