@@ -54,7 +54,10 @@ const isFailure = ({operation}) => operation && !operation.ok && (operation.task
 function drawEvents({notes}) {
   const shown = notes.filter(({kind, operation}) => EVENT_KINDS.includes(kind) ||
     (kind === "result" && operation && (!operation.interval || !operation.ok))).slice(-EVENTS_MAX).reverse();
-  return !shown.length ? el("p", {class: "dim"}, "No recent events.") : el("ol", {id: "log"}, shown.map(note =>
+  if (!shown.length) {
+    return el("p", {class: "dim"}, notes.length ? `The newest ${notes.length} events are routine.` : "No events are recorded.");
+  }
+  return el("ol", {id: "log"}, shown.map(note =>
     el("li", {key: note.id}, el("time", {class: "dim", datetime: note.at}, clock(note.at)),
       el("span", {class: isFailure(note) && "bad"}, note.text))));
 }
