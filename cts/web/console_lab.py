@@ -12,7 +12,7 @@ from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, f"{HERE}/../lab"]
-from browser import Browser  # noqa: E402
+from browser import Browser, BrowserError  # noqa: E402
 from lab import SKIPPED, Lab, LabTest, run_tests  # noqa: E402
 
 PASSWORD = "correct horse"
@@ -43,6 +43,15 @@ FIND = """((selector, text) => {
     return [...scope.querySelectorAll(selector)].find(one =>
         one.checkVisibility() && !one.disabled && nameOf(one) === text);
 })"""
+# A view that has just loaded takes the focus. A key that would reach another element is dropped.
+GUARD = """window.isMissed = false;
+addEventListener("keydown", event => {
+    window.isMissed = event.target !== window.aim;
+    if (!window.isMissed) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+}, {capture: true, once: true})"""
+ATTEMPTS_MAX = 5
 # Collects script errors and violations of the content security policy.
 WATCH = """window.faults = [];
 addEventListener("error", event => faults.push(`${event.message} ${event.error?.stack}`));
@@ -95,13 +104,18 @@ class Console(Browser):
         self.wait(f"{view} !== window.formerView && !!document.querySelector('#page h1')")
 
     def focus(self, selector: str, text: str) -> None:
-        self.wait(f"""(one => (one?.focus(), one && document.activeElement === one))
+        self.wait(f"""(one => (one?.focus(), (window.aim = one) && document.activeElement === one))
             ((one => one?.control ?? one)({FIND}({json.dumps(selector)}, {json.dumps(text)})))""")
 
     def choose(self, text: str) -> None:
         """Activates the button, link or summary with this text, by keyboard."""
-        self.focus("button, a, summary, [role=button]", text)
-        self.press("Enter", 13, "\r")
+        for _ in range(ATTEMPTS_MAX):
+            self.focus("button, a, summary, [role=button]", text)
+            self.value(GUARD)
+            self.press("Enter", 13, "\r")
+            if not self.wait("[window.isMissed]")[0]:
+                return
+        raise BrowserError(f'"{text}" keeps losing the focus')
 
     def fill(self, label: str, value: str | bool) -> None:
         """Sets the text field, list or check box with this label."""
