@@ -57,8 +57,8 @@ function verdictOf(answer, services, steps) {
     stops.length < ends.length && `${count(ends.length - stops.length, "resource")} will have no promoted instance.`,
     blocker && `${count(pauses.length, "resource")} will be interrupted, possibly until ${blocker} is fenced.`,
     pauses.length && !blocker &&
-      `${count(pauses.length, "resource")} will be interrupted for ${pauses.length > 1 ? "up to " : ""}` +
-      (pauses.length > 1 ? `${duration(lengthOf(pauses[0]))}.` : `${timeOf(pauses[0])}.`),
+      `${count(pauses.length, "resource")} will be interrupted${pauses.length > 1 ? ", the longest" : ""} ` +
+      `for ${timeOf(pauses[0])}.`,
   ].filter(Boolean);
   if (losses.length) return [ends.length ? "bad" : "warn", losses.join(" ") + doubt];
   if (doubt) return ["warn", `No downtime is known.${doubt}`];
