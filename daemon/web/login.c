@@ -136,10 +136,8 @@ static int
 ask(int fd, const json_t *question)
 {
     static const char *const allowed[] = {
-        "cib",  "counts", "hello", "permissions",
-        "history",   "job-output", "jobs",
-        "load", "nodes",  "plan",  "revisions", "status",     "timeline",
-        "load-history",
+        "cib",          "counts", "hello",       "history", "job-output", "jobs",   "load",
+        "load-history", "nodes",  "permissions", "plan",    "revisions",  "status", "timeline",
     };
     const char *name = json_string_value(json_object_get(question, "request"));
     struct mu_connection *daemon = NULL;

@@ -137,7 +137,7 @@ options_judge(const struct options *options)
     return NULL;
 }
 
-/* Nobody could log in without the socket. Only the unit fails for that: a server that is started
+/* No user could log in without the socket. Only the unit fails for that: a server that is started
  * by hand can get its socket later. Health checks do not depend on logins, so with them the
  * problem is only reported. */
 static int

@@ -193,7 +193,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     }
     code = confirm(tool, effect);
     if (!code && *missing && has_remotes) {
-        mu_tool_warn(tool, "%s", risk); /* With --yes, nobody has read the question. */
+        mu_tool_warn(tool, "%s", risk); /* --yes skips the question that has it. */
     }
     return code ? code : request_send(tool, missing, takes_device_votes, disarms);
 }

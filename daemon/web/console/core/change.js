@@ -45,7 +45,7 @@ class Change {
       this.isOpen = false;
       if (this.phase !== "applying") this.resolve(this.result);
     });
-    /* A key that is held down must not apply a preview that nobody has read. */
+    /* A key that is held down must not apply a preview that the user has not read. */
     this.dialog.element.addEventListener("keydown", event => event.repeat && event.key === "Enter" && event.preventDefault());
   }
 

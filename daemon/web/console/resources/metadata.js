@@ -48,7 +48,7 @@ export const canPromote = ({actions}) => actions.some(one => one.name === "promo
 const isPromotedRole = role => /^(promoted|master)$/i.test(role ?? "");
 
 function advisedMonitors(agent, actions, isPromotable) {
-  /* A deeper check usually needs parameters of its own. */
+  /* A deeper check typically needs parameters of its own. */
   const monitors = actions.filter(one => one.name === "monitor" && !Number(one.depth));
   const usual = monitors.find(one => !one.role) ?? monitors.find(one => !isPromotedRole(one.role));
   const first = {name: "monitor", timeout: usual?.timeout,
