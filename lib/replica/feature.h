@@ -9,7 +9,7 @@
 
 enum {
     /* The level that this version supports. */
-    MU_FEATURE_LEVEL = 8,
+    MU_FEATURE_LEVEL = 9,
     /* The level of release 0.2, the oldest partner in a mixed cluster. */
     MU_FEATURE_LEVEL_MIN = 7,
     /* A fencing records why it was needed. */
@@ -66,6 +66,12 @@ enum {
     MU_FEATURE_PAIR_PROMISE = 8,
     /* The stop of a removed resource does not lock it to a node that shuts down. */
     MU_FEATURE_REMOVED_LOCK = 8,
+    /* The configuration records who wrote its entries, and agents' revisions are kept apart. */
+    MU_FEATURE_WRITERS = 9,
+    /* A request to fence names its action, and is also carried out for a node that has left. */
+    MU_FEATURE_FENCE_REQUEST = 9,
+    /* A ticket change is committed to disk, and a ticket ends with its lease. */
+    MU_FEATURE_TICKET_COMMIT = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
