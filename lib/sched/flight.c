@@ -89,6 +89,14 @@ has_moved(const struct mu_sched_resource *resource, uint32_t node)
     return resource->running_on.count > 0 && !mu_state_runs_on(resource, node);
 }
 
+/* The other end of a live migration can have been fenced or rebooted since. It runs nothing
+ * then, and a stop that was planned there would have it fenced again. */
+static bool
+is_down(const struct mu_sched_node *node)
+{
+    return !node->is_online && !node->is_unclean;
+}
+
 /* What starts counts as started; what stops is still there and will go. */
 static void
 flight_count(struct mu_sched *sched, const struct mu_status_flight *flight)
@@ -127,6 +135,10 @@ flight_count(struct mu_sched *sched, const struct mu_status_flight *flight)
         uint32_t target = mu_state_find_node(sched, flight->migrate_target);
 
         if (source == MU_STATE_NONE || target == MU_STATE_NONE) {
+            return;
+        }
+        if (is_down(&sched->nodes[source]) || is_down(&sched->nodes[target])) {
+            active_count(sched, resource, flight->node, MU_ROLE_STARTED);
             return;
         }
         resource->migrate_source = source;
