@@ -135,13 +135,13 @@ is_left_out(const struct mu_core *core)
     return core->membership.is_decided && core->phase == MU_CORE_GATHERING;
 }
 
-/* Begins as in a new ring. */
+/* Begins as in a new ring. The HELLOs so far are outdated: their senders might have joined a
+ * view and stored changes since. One that was taken from a view says nothing about a disk. */
 static void
 gather_again(struct mu_core *core)
 {
+    core->membership.hellos_count = 0;
     if (core->membership.is_refusing) {
-        /* A HELLO that was taken from the refused view says nothing about a disk. */
-        core->membership.hellos_count = 0;
         core->membership.is_refusing = false;
         core->is_changed = true;
     }
@@ -1012,7 +1012,6 @@ mu_view_consider(struct mu_core *core)
     if (is_left_out(core) &&
         mu_instant_is_due(core->membership.let_in_deadline, core->now)) {
         /* Those with a view remind us of it, unless they have lost it, too. */
-        core->membership.hellos_count = 0;
         gather_again(core);
     }
     if (!core->membership.is_hello_sent ||
