@@ -340,7 +340,6 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
             tend(sim, node);
         }
         mu_check_remote_tend(sim);
-    mu_sim_lease_tend(sim);
         if (sim->survivor.node != 0) {
             mu_sim_survivor_tend(sim);
         }

@@ -2,13 +2,10 @@
 #include "cts/sim/sim_lease.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "cts/sim/sim.h"
 #include "model/lease.h"
 #include "replica/state.h"
-
-static const int64_t OPERATOR_US = 60000000;
 
 void
 mu_sim_lease_draw(struct mu_prng *prng, struct mu_sim_options *options)
@@ -86,28 +83,6 @@ mu_sim_lease_heal(struct mu_sim *sim)
 {
     sim->options.loss_chance = 0;
     device_break(sim);
-}
-
-void
-mu_sim_lease_tend(struct mu_sim *sim)
-{
-    if (!sim->options.has_guards || sim->options.device == MU_SIM_LEASE_DEVICE_WORKS ||
-        sim->world.now_us < sim->options.heal_us + OPERATOR_US) {
-        return;
-    }
-    for (uint32_t id = 1; id <= sim->options.nodes_count; id++) {
-        const struct mu_state *state =
-            mu_sim_node_is_active(sim, id) ? mu_core_get_state(sim->nodes[id].core) : NULL;
-        const struct mu_state_node *node = state ? mu_state_find_node(state, id) : NULL;
-        const struct mu_state_fence *fence = node ? mu_state_find_fence(state, id) : NULL;
-
-        if (fence && mu_state_get_attribute(node, "terminate") &&
-            strstr(fence->reason, "has no record that the node is armed")) {
-            mu_sim_story_tell(sim, id, "is rebooted by the operator who asked for its fencing");
-            mu_sim_node_power_off(sim, id);
-            mu_sim_node_power_on(sim, id);
-        }
-    }
 }
 
 void

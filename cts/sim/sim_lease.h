@@ -56,9 +56,6 @@ void mu_sim_lease_begin_fault(struct mu_sim *sim, const struct mu_sim_fault *fau
 /* Ends them. A broken fence device stays broken. */
 void mu_sim_lease_heal(struct mu_sim *sim);
 
-/* Reboots a node that an operator wants fenced, but that was never armed and has no device. */
-void mu_sim_lease_tend(struct mu_sim *sim);
-
 /* The guard of 'node' gets 'order', or reports the proof of a request. */
 void mu_sim_lease_note_order(struct mu_sim *sim, uint32_t node, const struct mu_guard_order *order);
 void mu_sim_lease_note_proof(struct mu_sim *sim, uint32_t node, uint64_t op_id);

@@ -270,8 +270,11 @@ may_confirm(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_state_node *self = mu_state_find_node(state, core->node_id);
+    /* A member that is to be fenced launches nothing, but it cannot be reset until it is armed. */
+    bool must_arm = self && self->state == MU_NODE_STATE_UNCLEAN && !core->arming.report->is_bound;
 
-    if (!self || (self->state != MU_NODE_STATE_ACTIVE && self->state != MU_NODE_STATE_LEAVING)) {
+    if (!self || (self->state != MU_NODE_STATE_ACTIVE && self->state != MU_NODE_STATE_LEAVING &&
+                  !must_arm)) {
         return false;
     }
     if (core->arming.report->has_lapsed) {
