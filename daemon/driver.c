@@ -43,6 +43,7 @@
 #include "daemon/services/updater.h"
 #include "daemon/services/watchdog.h"
 #include "daemon/store/event_log.h"
+#include "daemon/store/fallback_file.h"
 #include "daemon/store/identity.h"
 #include "daemon/store/store.h"
 #include "node/core.h"
@@ -252,6 +253,9 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         break;
     case MU_EFFECT_PERSIST:
         mu_store_persist(driver->store, &effect->persist);
+        break;
+    case MU_EFFECT_FALLBACK:
+        mu_fallback_file_write(driver->config.settings->run_folder, effect->fallback);
         break;
     case MU_EFFECT_REPLY:
         mu_api_reply(driver->api, &effect->reply);

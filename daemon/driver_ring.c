@@ -13,6 +13,7 @@
 #include "daemon/recorder/recording.h"
 #include "daemon/services/guard_link.h"
 #include "daemon/services/startup.h"
+#include "daemon/store/fallback_file.h"
 #include "replica/state.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -48,6 +49,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
 {
     uint32_t moved_count;
     const char **moved = mu_startup_list_moved(driver->exec, &moved_count);
+    struct mu_store_bytes fallback = mu_fallback_file_read(driver->config.settings->run_folder);
     struct mu_event event = {
         .type = MU_EVENT_BOOT,
         .boot =
@@ -64,6 +66,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .config = driver->content.config,
                 .steps = driver->content.steps,
                 .steps_count = driver->content.steps_count,
+                .fallback = {fallback.data, fallback.size},
                 .is_damaged = driver->content.is_damaged,
                 .processors = mu_startup_count_processors(),
                 .watchdog_ms = driver->watchdog.timeout_ms,
@@ -75,6 +78,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
     driver->is_booted = true;
     mu_driver_step(driver, &event);
     free(moved);
+    free(fallback.data);
     mu_guard_link_start(driver->guard);
     mu_load_sampler_start(driver->sampler);
 }

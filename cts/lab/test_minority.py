@@ -4,6 +4,7 @@
 
 import os
 import re
+import signal
 import sys
 
 sys.dont_write_bytecode = True
@@ -32,6 +33,16 @@ class Minority(LabTest):
     def wait_fenced(self, node):
         self.lab.wait(lambda: any(one["target"] == node and one["state"] == "done"
                                   for one in self.status()["fencing"]), f"{node} is fenced")
+
+    def fill_disk_of_node1(self):
+        self.lab.stop_daemon("node1")
+        self.lab.wait(lambda: not self.lab.processes("node1", "musterd"), "it exits")
+        self.lab.shell("node1", "cd /var/lib; cp -a muster /tmp/keep; "
+                                "mount -t tmpfs -o size=2m full muster; cp -a /tmp/keep/. muster")
+        self.lab.start_daemon("node1")
+        self.lab.wait_online()
+        self.settle()
+        self.lab.shell("node1", "cat /dev/zero >/var/lib/muster/filler || :")
 
     def boot_alone(self, node, awaited):
         for other in self.lab.nodes:
@@ -89,6 +100,25 @@ class ThreeNodes(Minority):
         self.good("rollback", kept, "--yes", "--force")
         self.assertIn("newer", self.good("configure", "show"))
         self.assertRegex(self.good("cluster", "force-start", "--yes"), "powered off: node2$")
+        self.check_forced_start_after_a_full_disk()
+
+    def check_forced_start_after_a_full_disk(self):
+        fallback = "/run/muster/unstored-configuration"
+        self.lab.boot("node2")
+        self.lab.wait_online()
+        self.fill_disk_of_node1()
+        self.good("configure", "primitive", "unstored", DUMMY)
+        self.lab.wait(lambda: self.lab.files("node1", fallback), "node1 has a fallback")
+        self.lab.cut("node2")
+        self.lab.cut("node3")
+        for pid in self.lab.processes("node1", "musterd"):
+            os.kill(pid, signal.SIGKILL)
+        self.lab.run("node1", "rm", "/var/lib/muster/filler")
+        self.lab.wait(lambda: self.lab.cluster("node1").get("waiting_for") == "node2, node3",
+                      "a new daemon waits")
+        self.good("cluster", "force-start", "--yes")
+        self.assertIn("unstored", self.good("configure", "show"))
+        self.lab.wait(lambda: not self.lab.files("node1", fallback), "the disk has caught up")
 
 
 class LastManStanding(Minority):
@@ -182,14 +212,7 @@ class TwoNodes(Minority):
         self.assertNotIn("Stopped", self.good("configure", "show", "web"))
 
     def test_a_full_disk_refuses_each_change_and_keeps_none_for_later(self):
-        self.lab.stop_daemon("node1")
-        self.lab.wait(lambda: not self.lab.processes("node1", "musterd"), "it exits")
-        self.lab.shell("node1", "cd /var/lib; cp -a muster /tmp/keep; "
-                                "mount -t tmpfs -o size=2m full muster; cp -a /tmp/keep/. muster")
-        self.lab.start_daemon("node1")
-        self.lab.wait_online()
-        self.settle()
-        self.lab.shell("node1", "cat /dev/zero >/var/lib/muster/filler || :")
+        self.fill_disk_of_node1()
         self.lab.cut("node2")
         self.wait_fenced("node2")
         for change in (("node", "standby", "node2"), ("resource", "stop", "web")):

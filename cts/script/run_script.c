@@ -29,6 +29,8 @@
  *   fencings               shows the fencing history
  *   reconnect NODE         its daemon loses Corosync, and has it back at once
  *   damage NODE            its disk cannot be read any more
+ *   disk NODE full|ok      its disk has no space for configurations; it has again
+ *   force NODE             a client of the node asks for a forced start
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
  *   cleanup                all that has happened is forgotten
  *   score NODE RESOURCE N  its agent gives this instance a promotion score
@@ -583,6 +585,12 @@ act(struct script *script, char **words, unsigned count)
         sim->nodes[node_of(script, words[1])].feature_level = (uint32_t)strtoul(words[2], NULL, 10);
     } else if (is_command(words, count, "damage", 2)) {
         mu_sim_disk_damage(sim, node_of(script, words[1]));
+    } else if (is_command(words, count, "disk", 3)) {
+        sim->nodes[node_of(script, words[1])].disk.full_until_us =
+            strcmp(words[2], "full") == 0 ? INT64_MAX : 0;
+    } else if (is_command(words, count, "force", 2)) {
+        (void)mu_sim_client_ask(sim, node_of(script, words[1]),
+                                &(struct mu_event){.request.type = MU_REQUEST_FORCE_START});
     } else if (is_command(words, count, "kill", 2)) {
         mu_sim_node_kill(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "fence", 3)) {

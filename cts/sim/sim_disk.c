@@ -178,6 +178,15 @@ on_written(struct mu_sim *sim, const struct mu_sim_event *event)
 }
 
 void
+mu_sim_disk_set_fallback(struct mu_sim *sim, uint32_t node, struct mu_span bytes)
+{
+    if (bytes.size > 0) {
+        bytes.data = mu_arena_copy(&sim->world.arena, bytes.data, bytes.size);
+    }
+    sim->nodes[node].disk.fallback = bytes;
+}
+
+void
 mu_sim_disk_crash(struct mu_sim *sim, uint32_t node)
 {
     struct mu_sim_disk *disk = &sim->nodes[node].disk;
@@ -222,6 +231,7 @@ mu_sim_disk_load(struct mu_sim *sim, uint32_t node, struct mu_event_boot *boot)
         }
     }
     boot->steps = steps;
+    boot->fallback = disk->fallback;
     boot->epoch = disk->epoch;
     boot->config = newest ? newest->bytes : (struct mu_span){NULL, 0};
     boot->is_damaged = disk->was_damaged;

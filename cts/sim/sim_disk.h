@@ -36,6 +36,7 @@ enum { MU_SIM_RECORDS_MAX = 256, MU_SIM_STEPS_MAX = 4096 };
 
 struct mu_sim_disk {
     struct mu_span epoch;
+    struct mu_span fallback; /* In memory: lost with the power. */
     struct mu_sim_record steps[MU_SIM_STEPS_MAX]; /* Oldest first. */
     uint32_t steps_count;
     struct mu_sim_record configs[MU_SIM_RECORDS_MAX]; /* Unsorted. */
@@ -52,6 +53,9 @@ struct mu_sim_disk {
 /* Performs MU_EFFECT_PERSIST. */
 void mu_sim_disk_persist(struct mu_sim *sim, uint32_t node,
                          const struct mu_effect_persist *effect);
+
+/* Performs MU_EFFECT_FALLBACK. */
+void mu_sim_disk_set_fallback(struct mu_sim *sim, uint32_t node, struct mu_span bytes);
 
 /* The daemon is gone, with or without the power: what waits is lost, what was
  * being written may be there. */

@@ -131,6 +131,7 @@ mu_sim_node_power_off(struct mu_sim *sim, uint32_t node)
         return;
     }
     self->is_powered = false;
+    self->disk.fallback = (struct mu_span){0};
     mu_sim_ring_stop(sim, node, true);
     mu_sim_agent_power_lost(sim, node);
     mu_sim_guard_power_off(sim, node);
@@ -439,6 +440,9 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_KILL:
         mu_sim_agent_kill(sim, node, effect->kill_exec_id);
         mu_sim_remote_kill(sim, node, effect->kill_exec_id);
+        break;
+    case MU_EFFECT_FALLBACK:
+        mu_sim_disk_set_fallback(sim, node, effect->fallback);
         break;
     case MU_EFFECT_PERSIST:
         mu_sim_disk_persist(sim, node, &effect->persist);

@@ -20,6 +20,7 @@ OWNERS: dict[str, set[str]] = {
     "execution": {"execution", "agents", "param_cache", "fenced", "recurring", "links",
                   "link_news"},
     "expiry": {"expiry"},
+    "fallback": {"fallback"},
     "force": {"force", "conflict"},
     "jobs": {"jobs"},
     "lease": set(),

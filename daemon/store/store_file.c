@@ -247,12 +247,16 @@ int
 mu_store_record_write(int folder, const char *name, struct mu_span record,
                       int64_t wall_ms)
 {
+    return mu_store_revision_is_valid(name) ? mu_store_record_write_as(folder, name, record, wall_ms)
+                                            : -EINVAL;
+}
+
+int
+mu_store_record_write_as(int folder, const char *name, struct mu_span record, int64_t wall_ms)
+{
     char header[RECORD_HEADER_SIZE];
     char digest[MU_DIGEST_TEXT_SIZE];
 
-    if (!mu_store_revision_is_valid(name)) {
-        return -EINVAL;
-    }
     mu_digest_to_text(mu_digest_of(record.data, record.size), digest);
     (void)mu_text_format(header, sizeof(header), "%s %zu %s %" PRId64 "\n",
                          record_magic, record.size, digest, wall_ms);

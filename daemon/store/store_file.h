@@ -58,6 +58,10 @@ bool mu_store_revision_is_valid(const char *name);
 MU_NODISCARD int mu_store_record_write(int folder, const char *name,
                                        struct mu_span record, int64_t wall_ms);
 
+/* The same with a name that need not be that of a revision. */
+MU_NODISCARD int mu_store_record_write_as(int folder, const char *name, struct mu_span record,
+                                          int64_t wall_ms);
+
 /* Writes 'content' as it is, likewise. */
 MU_NODISCARD int mu_store_file_write(int folder, const char *name, struct mu_span content);
 

@@ -43,6 +43,7 @@ mu_core_new(void)
     mu_arena_init(&core->storage.pending_arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->storage.kept_arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->storage.backlog.arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->fallback.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->jobs.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->remote_work.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->remote_loads.arena, ARENA_SIZE_MAX);
@@ -81,6 +82,7 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->storage.pending_arena);
     mu_arena_done(&core->storage.kept_arena);
     mu_arena_done(&core->storage.backlog.arena);
+    mu_arena_done(&core->fallback.arena);
     mu_arena_done(&core->jobs.arena);
     mu_arena_done(&core->remote_work.arena);
     mu_arena_done(&core->remote_loads.arena);
@@ -123,6 +125,7 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     core->allows_minority = event->allows_minority;
     mu_execution_boot(core, event);
     mu_storage_boot(core, event);
+    mu_fallback_boot(core, event->fallback);
     mu_core_add(core, MU_EFFECT_WATCHDOG)->watchdog_feed = true;
     core->phase = MU_CORE_OFFLINE;
 }
@@ -227,6 +230,7 @@ consider(struct mu_core *core)
     mu_outbox_resend(core, false);
     mu_client_withdraw(core);
     mu_force_consider(core);
+    mu_fallback_consider(core);
     mu_storage_consider(core);
     mu_conflict_consider(core);
     mu_coordination_consider(core);

@@ -14,6 +14,7 @@
 #include "node/coordination.h"
 #include "node/core.h"
 #include "node/execution.h"
+#include "node/fallback.h"
 #include "node/force.h"
 #include "node/jobs.h"
 #include "node/lease.h"
@@ -67,6 +68,7 @@ struct mu_core {
 
     struct mu_applied applied;
     struct mu_core_storage storage;
+    struct mu_core_fallback fallback;
     struct mu_core_membership membership;
     struct mu_core_force force;
     struct mu_core_outbox outbox;

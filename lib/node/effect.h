@@ -27,6 +27,8 @@ enum mu_effect_type {
     MU_EFFECT_KILL,    /* End an operation: its tree is killed; the result
                           comes as CANCELLED. Unknown ids are ignored. */
     MU_EFFECT_PERSIST, /* Make a record durable; STORED comes when it is. */
+    MU_EFFECT_FALLBACK, /* Keep 'fallback' for the next daemon of this boot, without the disk.
+                           An empty one deletes it. No event follows. */
     MU_EFFECT_REPLY,   /* Answer a client's request. */
     MU_EFFECT_NODE_QUERY, /* Answer a node query with a NODE_REPLY request. */
     MU_EFFECT_NODE_REPLY, /* A node's reply to a query. */
@@ -137,6 +139,7 @@ struct mu_effect {
         struct mu_exec_request exec;
         uint64_t kill_exec_id;
         struct mu_effect_persist persist;
+        struct mu_span fallback;
         struct mu_effect_reply reply;
         struct mu_effect_node_query node_query; /* SURVEY and FACTS. */
         struct mu_trace trace;

@@ -70,6 +70,7 @@ struct mu_event_boot {
                                  record, empty if none. */
     const struct mu_span *steps; /* Those stored since, oldest first. */
     uint32_t steps_count;
+    struct mu_span fallback;  /* Of the last MU_EFFECT_FALLBACK in this boot, empty if none. */
     bool is_damaged;          /* Something on disk was unreadable and has been
                                  set aside: we have no durable vote. */
     uint32_t feature_level;   /* That we speak; 0: the newest. */

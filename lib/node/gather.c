@@ -516,7 +516,7 @@ stored_show(struct mu_core *core)
     }
     core->membership.shows_stored = true;
     mu_applied_mark_replaced(core);
-    mu_storage_load(core);
+    mu_storage_load(core, true);
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
         if (!mu_state_find_node(&core->state, core->nodelist[i].id)) {
             (void)mu_state_add_node(&core->state, core->nodelist[i].id, core->nodelist[i].name);

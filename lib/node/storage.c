@@ -336,18 +336,19 @@ steps_replay(struct mu_core *core)
 }
 
 void
-mu_storage_load(struct mu_core *core)
+mu_storage_load(struct mu_core *core, bool is_forced)
 {
+    const struct mu_span fallback = is_forced ? mu_fallback_find(core) : (struct mu_span){0};
+    const struct mu_span bytes = fallback.size > 0 ? fallback : core->storage.record.bytes;
     struct record record = {0};
     struct mu_state *state = &core->state;
 
     kept_load(core);
     tickets_expire(core);
-    if (core->storage.record.bytes.size == 0) {
+    if (bytes.size == 0) {
         return;
     }
-    if (!mu_body_decode(&core->state_arena, core->storage.record.bytes, record_visit,
-                        &record) ||
+    if (!mu_body_decode(&core->state_arena, bytes, record_visit, &record) ||
         !mu_revision_is_sound(&record.revisions, record.index) ||
         mu_state_set_config(state, record.xml, NULL) < 0) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
@@ -358,11 +359,13 @@ mu_storage_load(struct mu_core *core)
     state->admin_epoch = record.admin_epoch;
     state->config_epoch = record.config_epoch;
     state->config_index = record.index;
-    state->config_view_epoch = core->storage.record.place.epoch;
+    state->config_view_epoch = fallback.size > 0 ? record.epoch : core->storage.record.place.epoch;
     state->revisions = record.revisions;
     mu_removed_load(state, &core->scratch);
     state->jobs = record.jobs;
-    steps_replay(core);
+    if (fallback.size == 0) {
+        steps_replay(core);
+    }
 }
 
 /* Reads what stands beside the promise, on 'arena'. Null if there is nothing to trust. */
@@ -900,6 +903,14 @@ force_record(const struct mu_core *core)
         .xml = state->config_xml,
         .jobs = state->jobs,
     };
+}
+
+struct mu_span
+mu_storage_encode_state(const struct mu_core *core, struct mu_arena *arena)
+{
+    struct record record = force_record(core);
+
+    return mu_body_encode(arena, record_visit, &record);
 }
 
 /* After a failure the disk is left alone for a while, but a new proposal is tried at once:

@@ -86,8 +86,10 @@ struct mu_core_storage {
 /* storage.c: what the disk promises. */
 void mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot);
 void mu_storage_hello(const struct mu_core *core, struct mu_body_hello *hello);
-/* Starts the state from the disk's configuration. */
-void mu_storage_load(struct mu_core *core);
+/* Starts the state from the disk's configuration; for a forced start, from a newer fallback. */
+void mu_storage_load(struct mu_core *core, bool is_forced);
+/* Returns the record that a disk needs for the current state. */
+struct mu_span mu_storage_encode_state(const struct mu_core *core, struct mu_arena *arena);
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says
  * so of all of them and they are in the ring; and the remote nodes that were down. */
 void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply);

@@ -644,7 +644,8 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
 
     if (view->is_cold) {
         state_give_up(core);
-        mu_storage_load(core);
+        mu_storage_load(core, mu_state_epoch_generation(view->epoch) >
+                                  mu_state_epoch_generation(core->storage.record.place.epoch));
     }
     core->phase = MU_CORE_ACTIVE;
     core->membership.is_hot = true;

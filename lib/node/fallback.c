@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/fallback.h"
+
+#include "node/core_private.h"
+
+/* The slowest disk of a healthy cluster is behind for a moment after each change. */
+static const int64_t SLOW_DISK_MS = 1000;
+
+static void
+fallback_visit(struct mu_archive *archive, struct mu_core_fallback *fallback)
+{
+    mu_archive_u64(archive, &fallback->disk_digest.high);
+    mu_archive_u64(archive, &fallback->disk_digest.low);
+    mu_archive_u64(archive, &fallback->index);
+    mu_archive_span(archive, &fallback->record);
+}
+
+static struct mu_digest
+disk_digest(const struct mu_core *core)
+{
+    return mu_digest_of(core->storage.record.bytes.data, core->storage.record.bytes.size);
+}
+
+void
+mu_fallback_boot(struct mu_core *core, struct mu_span bytes)
+{
+    if (bytes.size > 0 &&
+        !mu_body_decode(&core->fallback.arena, bytes, fallback_visit, &core->fallback)) {
+        core->fallback.record = (struct mu_span){0};
+    }
+}
+
+static void
+fallback_make(struct mu_core *core)
+{
+    struct mu_core_fallback *fallback = &core->fallback;
+    struct mu_span bytes;
+
+    mu_arena_reset(&fallback->arena);
+    fallback->record = mu_storage_encode_state(core, &fallback->arena);
+    fallback->index = mu_state_sequence(&core->state);
+    fallback->disk_digest = disk_digest(core);
+    fallback->disk_index = core->storage.record.base.index;
+    bytes = mu_body_encode(&core->scratch, fallback_visit, fallback);
+    mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = bytes;
+}
+
+/* The indexes of different generations cannot be compared. */
+static bool
+is_disk_behind(const struct mu_core *core, uint64_t index)
+{
+    const struct mu_core_record *disk = &core->storage.record;
+
+    return disk->bytes.size > 0 && disk->place.index < index &&
+           mu_state_epoch_generation(disk->place.epoch) ==
+               mu_state_epoch_generation(core->state.epoch);
+}
+
+/* No deadline of its own: a TICK comes every second. */
+void
+mu_fallback_consider(struct mu_core *core)
+{
+    struct mu_core_fallback *fallback = &core->fallback;
+    const struct mu_core_storage *storage = &core->storage;
+
+    if (core->phase != MU_CORE_ACTIVE) {
+        return;
+    }
+    if (fallback->config_index != core->state.config_index) {
+        if (!is_disk_behind(core, fallback->needed_index)) {
+            fallback->disk_overdue = mu_instant_after(core->now, SLOW_DISK_MS);
+        }
+        fallback->config_index = core->state.config_index;
+        fallback->needed_index = mu_state_sequence(&core->state);
+    }
+    if (is_disk_behind(core, fallback->needed_index)) {
+        bool has_failed = !mu_instant_is_due(storage->config_hold, core->now);
+        bool is_current = fallback->record.size > 0 && fallback->index >= fallback->needed_index &&
+                          fallback->disk_index == storage->record.base.index;
+
+        if (!is_current && (has_failed || mu_instant_is_due(fallback->disk_overdue, core->now))) {
+            fallback_make(core);
+        }
+    } else if (fallback->record.size > 0 && storage->record.place.index >= fallback->needed_index) {
+        fallback->record = (struct mu_span){0};
+        mu_arena_reset(&fallback->arena);
+        mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = fallback->record;
+    }
+}
+
+struct mu_span
+mu_fallback_find(const struct mu_core *core)
+{
+    const struct mu_core_fallback *fallback = &core->fallback;
+
+    return fallback->record.size > 0 && core->storage.record.bytes.size > 0 &&
+                   fallback->index > core->storage.record.place.index &&
+                   mu_digest_is_equal(fallback->disk_digest, disk_digest(core))
+               ? fallback->record
+               : (struct mu_span){0};
+}
