@@ -65,6 +65,18 @@ check_one(struct mu_sim *sim, uint32_t node, const struct mu_state *state,
     *seen = (struct mu_check_revision){revision->index, node, digest};
 }
 
+/* Only the oldest revisions of agents may be missing from a log that is not full. */
+static bool
+is_complete(const struct mu_state *state)
+{
+    uint32_t agents = 0;
+
+    for (uint32_t i = 0; i < state->revisions.count; i++) {
+        agents += state->revisions.items[i].author.writer == MU_WRITER_AGENT;
+    }
+    return state->revisions.count == state->config_index || agents == MU_REVISION_AGENTS_MAX;
+}
+
 void
 mu_check_revisions(struct mu_sim *sim, uint32_t node,
                    const struct mu_state *state)
@@ -78,8 +90,7 @@ mu_check_revisions(struct mu_sim *sim, uint32_t node,
     *log = (struct mu_check_log){state->epoch, state->view,
                                  state->config_index};
     if (!mu_revision_is_sound(&state->revisions, state->config_index) ||
-        (state->config_index < MU_REVISIONS_COUNT_MAX &&
-         state->revisions.count != state->config_index)) {
+        (state->config_index < MU_REVISIONS_COUNT_MAX && !is_complete(state))) {
         mu_sim_fail(sim,
                     "S3: n%" PRIu32 " is at configuration %" PRIu64
                     " with a log of %" PRIu32 " revisions that does not fit",

@@ -92,6 +92,7 @@ mu_sim_client_ask(struct mu_sim *sim, uint32_t node, struct mu_event *event)
     event->request.user = "sim";
     if (event->request.type == MU_REQUEST_CONFIG) {
         request->version = mu_sim_config_recognise(sim, event->request.xml);
+        event->request.source = (enum mu_change_source)(request->version % MU_SOURCE_CLUSTER);
         event->request.message =
             request->version > 0
                 ? mu_text_make(&sim->world.arena, "%" PRIu32, request->version)

@@ -73,7 +73,7 @@ config(unsigned count, unsigned other)
 
 /* What apply does with a proposal that is accepted. */
 static void
-commit(const char *xml, const char *message)
+commit_as(enum mu_writer_kind writer, const char *xml, const char *message)
 {
     struct mu_state_proposal proposal = {
         .index = state.config_index + 1,
@@ -82,6 +82,7 @@ commit(const char *xml, const char *message)
     };
 
     proposal.author.message = message;
+    proposal.author.writer = writer;
     if (state.config_index > 0) {
         proposal.former =
             mu_delta_make(&arena, proposal.xml, state.config_xml);
@@ -90,6 +91,12 @@ commit(const char *xml, const char *message)
     state.config_xml = proposal.xml;
     state.config_index++;
     state.config_epoch++;
+}
+
+static void
+commit(const char *xml, const char *message)
+{
+    commit_as(MU_WRITER_OPERATOR, xml, message);
 }
 
 static const char *
@@ -281,6 +288,28 @@ START_TEST(the_last_hundred_are_kept)
 }
 END_TEST
 
+START_TEST(agents_displace_no_revision_of_an_operator)
+{
+    const unsigned count = 5 * MU_REVISIONS_COUNT_MAX;
+
+    for (unsigned i = 1; i <= count; i++) {
+        commit_as(i % 5 == 1 ? MU_WRITER_OPERATOR : MU_WRITER_AGENT, config(3, i + 1000), "");
+        ck_assert(mu_revision_is_sound(&state.revisions, i));
+    }
+    ck_assert_uint_eq(state.revisions.count, MU_REVISIONS_COUNT_MAX + MU_REVISION_AGENTS_MAX);
+    for (unsigned i = 1; i <= count; i += 5) {
+        ck_assert_str_eq(content(mu_text_make(&arena, "%u", i)), config(3, i + 1000));
+    }
+    ck_assert_str_eq(content("9"), config(3, 1006));
+    ck_assert_str_eq(content("-1"), config(3, count - 5 + 1000));
+    /* Release 0.3 refuses a longer log, and one with gaps. */
+    mu_revision_downgrade(&state.revisions);
+    ck_assert_uint_eq(state.revisions.count, MU_REVISIONS_COUNT_MAX);
+    ck_assert_uint_eq(state.revisions.items[0].index, count - MU_REVISIONS_COUNT_MAX + 1);
+    ck_assert_str_eq(content("101"), config(3, 1101));
+}
+END_TEST
+
 /* Whoever replaces everything time and again must not fill the memory: who and
  * why stays known, what it was is given up from the oldest on. */
 START_TEST(content_is_bounded_in_bytes)
@@ -457,6 +486,7 @@ main(void)
     tcase_add_test(tcase, sec_a_damaged_delta_is_refused_in_order);
     tcase_add_test(tcase, each_revision_can_be_had_again);
     tcase_add_test(tcase, the_last_hundred_are_kept);
+    tcase_add_test(tcase, agents_displace_no_revision_of_an_operator);
     tcase_add_test(tcase, content_is_bounded_in_bytes);
     tcase_add_test(tcase, the_log_goes_with_the_state);
     tcase_add_test(tcase, changes_are_counted_in_objects);

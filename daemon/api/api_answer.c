@@ -15,6 +15,7 @@
 #include "replica/state_dump.h"
 #include "show/event_search.h"
 #include "show/loads.h"
+#include "show/writers.h"
 #include "sys/clock.h"
 
 /* ---- Questions -------------------------------------------------------------------- */
@@ -137,6 +138,12 @@ static void
 answer_revisions(struct mu_api *api, const struct mu_api_call *call)
 {
     mu_api_respond(api, call->client, mu_show_revisions(mu_api_state(api)));
+}
+
+static void
+answer_writers(struct mu_api *api, const struct mu_api_call *call)
+{
+    mu_api_respond(api, call->client, mu_show_writers(mu_api_state(api)));
 }
 
 static void
@@ -330,6 +337,7 @@ static const struct {
     {"counts", answer_counts},
     {"cib", answer_cib},
     {"revisions", answer_revisions},
+    {"writers", answer_writers},
     {"revision", answer_revision},
     {"recorded", mu_api_recorded_ask},
     {"state", answer_state},

@@ -54,6 +54,7 @@ mu_request_read(const json_t *wish, const char *user,
     const char *name = json_string_value(json_object_get(wish, "request"));
     const json_t *xml = json_object_get(wish, "xml");
     const char *delay = json_string_value(json_object_get(wish, "delay"));
+    const char *source = json_string_value(json_object_get(wish, "source"));
     const size_t count = sizeof(wishes) / sizeof(wishes[0]);
     size_t at = 0;
 
@@ -80,6 +81,11 @@ mu_request_read(const json_t *wish, const char *user,
                   ret_request->delay_ms > DELAY_MS_MAX)) {
         mu_errbuf_set(err, "invalid value for field \"delay\": expected a "
                            "duration of at most 3 weeks, such as \"5s\"");
+        return -EINVAL;
+    }
+    if (source && !mu_writers_parse_source(source, &ret_request->source)) {
+        mu_errbuf_set(err, "invalid value for field \"source\": expected external, command, "
+                           "file, backup or agent");
         return -EINVAL;
     }
     if (ret_request->type == MU_REQUEST_CONFIG) {

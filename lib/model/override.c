@@ -20,6 +20,20 @@ struct sign {
     bool is_set_when; /* The boolean that says so. */
 };
 
+static const struct sign of_cluster[] = {
+    {MU_OVERRIDE_MAINTENANCE, "maintenance-mode", true},
+    {MU_OVERRIDE_STOP_ALL, "stop-all-resources", true},
+};
+static const struct sign of_nodes[] = {
+    {MU_OVERRIDE_MAINTENANCE, "maintenance", true},
+    {MU_OVERRIDE_STANDBY, "standby", true},
+};
+static const struct sign of_resources[] = {
+    {MU_OVERRIDE_MAINTENANCE, "maintenance", true},
+    {MU_OVERRIDE_STOPPED, "target-role", true},
+    {MU_OVERRIDE_UNMANAGED, "is-managed", false},
+};
+
 static bool
 says_so(const char *value, const struct sign *sign)
 {
@@ -106,19 +120,6 @@ location_read(struct list *list, const struct mu_config_location *location)
 struct mu_overrides
 mu_override_list(struct mu_arena *arena, const struct mu_config *config)
 {
-    static const struct sign of_cluster[] = {
-        {MU_OVERRIDE_MAINTENANCE, "maintenance-mode", true},
-        {MU_OVERRIDE_STOP_ALL, "stop-all-resources", true},
-    };
-    static const struct sign of_nodes[] = {
-        {MU_OVERRIDE_MAINTENANCE, "maintenance", true},
-        {MU_OVERRIDE_STANDBY, "standby", true},
-    };
-    static const struct sign of_resources[] = {
-        {MU_OVERRIDE_MAINTENANCE, "maintenance", true},
-        {MU_OVERRIDE_STOPPED, "target-role", true},
-        {MU_OVERRIDE_UNMANAGED, "is-managed", false},
-    };
     struct list list = {.arena = arena, .config = config};
     struct mu_override about = {.resource = MU_CONFIG_NONE};
 
@@ -145,6 +146,29 @@ mu_override_list(struct mu_arena *arena, const struct mu_config *config)
         location_read(&list, &config->locations[i]);
     }
     return (struct mu_overrides){list.items.items, (uint32_t)list.items.count};
+}
+
+bool
+mu_override_read_pair(enum mu_option_scope scope, const char *name, const char *value,
+                      bool *ret_is_on)
+{
+    const struct sign *signs = of_resources;
+    size_t count = sizeof(of_resources) / sizeof(of_resources[0]);
+
+    if (scope == MU_SCOPE_CLUSTER) {
+        signs = of_cluster;
+        count = sizeof(of_cluster) / sizeof(of_cluster[0]);
+    } else if (scope == MU_SCOPE_NODE) {
+        signs = of_nodes;
+        count = sizeof(of_nodes) / sizeof(of_nodes[0]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(signs[i].name, name) == 0) {
+            *ret_is_on = says_so(value, &signs[i]);
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *

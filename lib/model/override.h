@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "model/config.h"
+#include "model/option.h"
 
 #define MU_OVERRIDE_ONCE "cli-prefer-once-"
 
@@ -55,6 +56,11 @@ struct mu_overrides {
  * 'config'. */
 struct mu_overrides mu_override_list(struct mu_arena *arena,
                                      const struct mu_config *config);
+
+/* Returns true if the option 'name' of the cluster, a node or a resource controls an override,
+ * and sets whether 'value' turns the override on. */
+bool mu_override_read_pair(enum mu_option_scope scope, const char *name, const char *value,
+                           bool *ret_is_on);
 
 /* The word for a kind: "move", "ban", "maintenance", ... */
 const char *mu_override_word(enum mu_override_kind kind);

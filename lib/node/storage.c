@@ -35,6 +35,7 @@ struct record { /* A configuration on disk, and the jobs beside it. */
     struct mu_revisions revisions;
     struct mu_span xml;
     struct mu_jobs jobs;
+    struct mu_writers writers;
 };
 
 /* What the newest configuration on disk is, beside the state. */
@@ -161,16 +162,23 @@ promise_visit(struct mu_archive *archive, struct promise *promise)
     mu_archive_span(archive, &promise->kept);
 }
 
+/* 'is_followed': more members follow, so no optional part may be omitted. */
 static void
-jobs_visit(struct mu_archive *archive, struct mu_jobs *jobs)
+job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs, bool is_followed)
 {
     mu_job_table_visit(archive, jobs);
     if (mu_archive_more(archive, true)) {
         mu_job_table_visit_refused(archive, jobs);
     }
-    if (mu_archive_more(archive, jobs->update.id != 0)) {
+    if (mu_archive_more(archive, jobs->update.id != 0 || is_followed)) {
         mu_update_visit(archive, &jobs->update);
     }
+}
+
+static void
+jobs_visit(struct mu_archive *archive, struct mu_jobs *jobs)
+{
+    job_table_visit(archive, jobs, false);
 }
 
 static void
@@ -182,10 +190,14 @@ record_visit(struct mu_archive *archive, struct record *record)
     mu_archive_i64(archive, &record->config_epoch);
     mu_revision_visit(archive, &record->revisions);
     mu_archive_span(archive, &record->xml);
-    if (mu_archive_more(archive, record->jobs.decided > 0)) {
-        jobs_visit(archive, &record->jobs);
+    if (mu_archive_more(archive, record->jobs.decided > 0 || record->writers.is_tracked)) {
+        job_table_visit(archive, &record->jobs, record->writers.is_tracked);
     } else {
         mu_job_table_init(&record->jobs);
+    }
+    if (mu_archive_more(archive, record->writers.is_tracked)) {
+        mu_revision_visit_table(archive, &record->writers);
+        mu_revision_visit_writers(archive, &record->revisions);
     }
 }
 
@@ -361,6 +373,7 @@ mu_storage_load(struct mu_core *core, bool is_forced)
     state->config_index = record.index;
     state->config_view_epoch = fallback.size > 0 ? record.epoch : core->storage.record.place.epoch;
     state->revisions = record.revisions;
+    state->writers = record.writers;
     mu_removed_load(state, &core->scratch);
     state->jobs = record.jobs;
     if (fallback.size == 0) {
@@ -655,6 +668,7 @@ proposal_record(struct mu_core *core, uint64_t epoch)
         .revisions = state->revisions,
         .xml = state->config_xml,
         .jobs = proposal_jobs(core),
+        .writers = state->writers,
     };
 
     if (!state->proposal.is_jobs) {
@@ -663,6 +677,7 @@ proposal_record(struct mu_core *core, uint64_t epoch)
         record.revisions =
             mu_revision_after(&core->scratch, state, &state->proposal);
         record.xml = state->proposal.xml;
+        record.writers = state->proposal.writers;
     }
     return record;
 }
@@ -902,6 +917,7 @@ force_record(const struct mu_core *core)
         .revisions = state->revisions,
         .xml = state->config_xml,
         .jobs = state->jobs,
+        .writers = state->writers,
     };
 }
 

@@ -12,6 +12,7 @@
 #include "doc/doc.h"
 #include "model/lease.h"
 #include "replica/apply_link.h"
+#include "replica/apply_writers.h"
 #include "replica/difference.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
@@ -181,7 +182,8 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     struct mu_span kept = kept_take(state, body);
     int r;
 
-    if (body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE) {
+    if ((body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE) ||
+        (body->source != MU_SOURCE_EXTERNAL && mu_state_level(state) < MU_FEATURE_WRITERS)) {
         return; /* A member that joined meanwhile cannot read it. It is sent again. */
     }
     if (mu_state_find_request(state, apply->sender_incarnation,
@@ -221,6 +223,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
             state, mu_delta_make(apply->scratch, body->is_kept ? kept : body->xml,
                                  state->config_xml));
     }
+    mu_apply_writers_propose(apply, body->source);
     state->is_config_waiting = false;
     mu_apply_ask_members(state, false);
 }
@@ -441,6 +444,7 @@ proposal_commit(struct mu_apply *apply)
     mu_apply_remote_config(apply, &former, proposal.was_interrupted);
     mu_apply_roles_moved(apply);
     state->revisions = mu_revision_after(state->arena, state, &proposal);
+    state->writers = proposal.writers;
     state->config_epoch += mu_revision_steps(&proposal);
     state->config_index += mu_revision_steps(&proposal);
     if (mu_apply_is_fencing_only(state)) {

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "replica/apply_link.h"
+#include "replica/apply_writers.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
 
@@ -329,6 +330,9 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     level_settle(state);
     if (mu_state_level(state) < MU_FEATURE_JOB_OPTIONS) {
         mu_apply_jobs_downgrade(apply);
+    }
+    if (mu_state_level(state) < MU_FEATURE_WRITERS) {
+        mu_apply_writers_downgrade(state);
     }
     proposal_interrupt(state, view, level_before);
     mu_apply_ask_members(state, is_new_epoch);

@@ -172,6 +172,8 @@ mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body)
 void
 mu_body_config(struct mu_archive *archive, struct mu_body_config *body)
 {
+    const bool has_source = body->source != MU_SOURCE_EXTERNAL;
+
     mu_archive_u64(archive, &body->request);
     mu_archive_text(archive, &body->base_revision);
     mu_archive_text(archive, &body->user);
@@ -179,15 +181,21 @@ mu_body_config(struct mu_archive *archive, struct mu_body_config *body)
     mu_archive_text(archive, &body->message);
     mu_archive_u32(archive, &body->objects_count);
     mu_archive_span(archive, &body->xml);
-    if (mu_archive_more(archive, body->is_difference || body->is_kept)) {
+    if (mu_archive_more(archive, body->is_difference || body->is_kept || has_source)) {
         mu_archive_u64(archive, &body->base.high);
         mu_archive_u64(archive, &body->base.low);
         mu_archive_u64(archive, &body->whole.high);
         mu_archive_u64(archive, &body->whole.low);
-        if (mu_archive_more(archive, body->is_kept)) {
+        if (mu_archive_more(archive, body->is_kept || has_source)) {
             mu_archive_bool(archive, &body->is_kept);
         }
-        body->is_difference = !body->is_kept;
+        if (mu_archive_more(archive, has_source)) {
+            mu_archive_bool(archive, &body->is_difference);
+            body->source =
+                (enum mu_change_source)mu_archive_enum(archive, body->source, MU_SOURCE_CLUSTER);
+        } else {
+            body->is_difference = !body->is_kept;
+        }
     }
 }
 
@@ -322,6 +330,7 @@ mu_body_config_make(const struct mu_request *event)
         .message = or_empty(event->message),
         .objects_count = event->objects_count,
         .xml = event->xml,
+        .source = event->source,
     };
 }
 

@@ -128,6 +128,7 @@ struct mu_body_config {
     struct mu_digest base;     /* with this digest, which is in force, */
     struct mu_digest whole;    /* to that with this one. See difference.h. */
     bool is_kept;              /* 'xml' only becomes a revision; see conflict.c. */
+    enum mu_change_source source; /* Any but the default needs MU_FEATURE_WRITERS. */
 };
 
 struct mu_body_stored {

@@ -13,18 +13,20 @@ mu_difference_encode(const struct mu_state *state, struct mu_span body,
     struct mu_body_config config = {0};
     struct mu_span delta;
 
-    if (state->config_xml.size == 0 ||
-        !mu_body_decode(scratch, body, mu_body_config, &config)) {
+    if (!mu_body_decode(scratch, body, mu_body_config, &config)) {
         return body;
     }
-    delta = mu_delta_make(scratch, state->config_xml, config.xml);
-    if (delta.size >= config.xml.size) {
-        return body;
+    if (mu_state_level(state) < MU_FEATURE_WRITERS) {
+        config.source = MU_SOURCE_EXTERNAL;
     }
-    config.is_difference = true;
-    config.base = state->config_digest;
-    config.whole = mu_digest_of(config.xml.data, config.xml.size);
-    config.xml = delta;
+    delta = state->config_xml.size > 0 ? mu_delta_make(scratch, state->config_xml, config.xml)
+                                       : config.xml;
+    if (delta.size < config.xml.size) {
+        config.is_difference = true;
+        config.base = state->config_digest;
+        config.whole = mu_digest_of(config.xml.data, config.xml.size);
+        config.xml = delta;
+    }
     return mu_body_encode(scratch, mu_body_config, &config);
 }
 

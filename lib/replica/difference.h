@@ -13,7 +13,7 @@
 #include "replica/body.h"
 
 /* Returns on 'scratch' the message that says what the whole 'body' (a CONFIG) says to
- * the members of 'state'; 'body' itself where nothing is gained. */
+ * the members of 'state'; whole where nothing is gained, and without what they cannot read. */
 struct mu_span mu_difference_encode(const struct mu_state *state, struct mu_span body,
                                     struct mu_arena *scratch);
 

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/span.h"
+#include "model/writers.h"
 
 enum mu_request_type {
     MU_REQUEST_CONFIG,         /* Replace the configuration by 'xml'. */
@@ -42,6 +43,7 @@ struct mu_request {
     const char *program;    /* With what, as it says itself; or null. */
     const char *message;    /* Why, or null. */
     uint32_t objects_count; /* CONFIG: how many objects it changes. */
+    enum mu_change_source source; /* CONFIG: what kind of client makes it. */
     struct mu_span xml;     /* CONFIG: a <configuration> element. */
     const char *base_revision; /* CONFIG: refuse unless this is current; or
                                null. */

@@ -19,13 +19,30 @@ mu_revision_nobody(void)
         .user = "", .node = "", .program = "", .message = ""};
 }
 
+static bool
+is_by_agent(const struct mu_revision *revision)
+{
+    return revision->author.writer == MU_WRITER_AGENT;
+}
+
+/* Returns the position of the oldest entry that still fits beside 'newest'. */
+static uint32_t
+first_fitting(const struct mu_revisions *log, const struct mu_revision *newest)
+{
+    uint32_t count = !is_by_agent(newest);
+    uint32_t first = log->count;
+
+    while (first > 0 && count < MU_REVISIONS_COUNT_MAX) {
+        count += !is_by_agent(&log->items[--first]);
+    }
+    return first;
+}
+
 struct mu_revisions
 mu_revision_add(struct mu_arena *arena, const struct mu_revisions *log,
                 const struct mu_revision *newest, struct mu_span former)
 {
-    uint32_t first = log->count < MU_REVISIONS_COUNT_MAX
-                         ? 0
-                         : log->count + 1 - MU_REVISIONS_COUNT_MAX;
+    uint32_t first = first_fitting(log, newest);
     struct mu_revisions added = {
         mu_arena_new(arena, struct mu_revision, log->count + 1 - first), 0};
     size_t size = 0;
@@ -52,6 +69,56 @@ mu_revision_add(struct mu_arena *arena, const struct mu_revisions *log,
     return added;
 }
 
+/* Returns the delta from the successor of 'dropped' to its predecessor; empty if the content
+ * of the predecessor is not kept. */
+static struct mu_span
+delta_across(struct mu_arena *arena, const struct mu_state *state,
+             const struct mu_revision *dropped)
+{
+    struct mu_span delta = {0};
+    struct mu_arena scratch;
+    struct mu_span newer;
+    struct mu_span older;
+
+    mu_arena_init(&scratch, CONTENT_ARENA_SIZE_MAX);
+    if (dropped[-1].delta.size > 0 &&
+        mu_revision_content(state, dropped + 1, &scratch, &newer) == 0 &&
+        mu_delta_apply(&scratch, newer, dropped->delta, MU_CONFIG_SIZE_MAX, &older) == 0 &&
+        mu_delta_apply(&scratch, older, dropped[-1].delta, MU_CONFIG_SIZE_MAX, &older) == 0) {
+        delta = mu_delta_make(&scratch, newer, older);
+        delta.data = mu_arena_copy(arena, delta.data, delta.size);
+    }
+    mu_arena_done(&scratch);
+    return delta;
+}
+
+/* Returns the log of 'state' with space for one more revision of an agent. */
+static struct mu_revisions
+agents_limit(struct mu_arena *arena, const struct mu_state *state)
+{
+    const struct mu_revisions *log = &state->revisions;
+    struct mu_revisions rest = {0};
+    uint32_t at = log->count;
+    uint32_t count = 0;
+
+    while (at > 0 && count < MU_REVISION_AGENTS_MAX) {
+        count += is_by_agent(&log->items[--at]);
+    }
+    if (count < MU_REVISION_AGENTS_MAX) {
+        return *log;
+    }
+    rest.items = mu_arena_new(arena, struct mu_revision, log->count);
+    for (uint32_t i = 0; i < log->count; i++) {
+        if (i != at) {
+            rest.items[rest.count++] = log->items[i];
+        }
+    }
+    if (at > 0) {
+        rest.items[at - 1].delta = delta_across(arena, state, &log->items[at]);
+    }
+    return rest;
+}
+
 struct mu_revisions
 mu_revision_after(struct mu_arena *arena, const struct mu_state *state,
                   const struct mu_state_proposal *proposal)
@@ -60,9 +127,9 @@ mu_revision_after(struct mu_arena *arena, const struct mu_state *state,
                                  .admin_epoch = state->admin_epoch,
                                  .config_epoch = state->config_epoch + 1,
                                  .author = proposal->author};
-    struct mu_revisions log =
-        mu_revision_add(arena, &state->revisions, &newest, proposal->former);
+    struct mu_revisions log = is_by_agent(&newest) ? agents_limit(arena, state) : state->revisions;
 
+    log = mu_revision_add(arena, &log, &newest, proposal->former);
     if (proposal->kept.size == 0) {
         return log;
     }
@@ -110,12 +177,66 @@ mu_revision_visit(struct mu_archive *archive, struct mu_revisions *log)
     MU_ARCHIVE_ROWS(archive, log->items, log->count, ignored, visit_revision);
     (void)ignored; /* The log is copied when it grows. */
     if (archive->reader &&
-        (log->count > MU_REVISIONS_COUNT_MAX ||
+        (log->count > MU_REVISIONS_COUNT_MAX + MU_REVISION_AGENTS_MAX ||
          (log->count > 0 &&
           !mu_revision_is_sound(log, log->items[log->count - 1].index)))) {
         archive->reader->has_failed = true;
         log->count = 0;
     }
+}
+
+static void
+visit_row(struct mu_archive *archive, struct mu_writers_row *row)
+{
+    mu_archive_u64(archive, &row->key);
+    row->writer = (enum mu_writer_kind)mu_archive_enum(archive, row->writer, MU_WRITER_AGENT + 1);
+    mu_archive_bool(archive, &row->is_deleted);
+    mu_archive_bool(archive, &row->was_on);
+    mu_archive_bool(archive, &row->was_off);
+}
+
+void
+mu_revision_visit_table(struct mu_archive *archive, struct mu_writers *writers)
+{
+    uint32_t ignored;
+
+    mu_archive_bool(archive, &writers->is_tracked);
+    MU_ARCHIVE_ROWS(archive, writers->rows, writers->count, ignored, visit_row);
+    (void)ignored; /* The table is copied when it grows. */
+}
+
+void
+mu_revision_visit_writer(struct mu_archive *archive, struct mu_revision_author *author)
+{
+    author->writer =
+        (enum mu_writer_kind)mu_archive_enum(archive, author->writer, MU_WRITER_CLUSTER + 1);
+}
+
+void
+mu_revision_visit_writers(struct mu_archive *archive, struct mu_revisions *log)
+{
+    for (uint32_t i = 0; i < log->count; i++) {
+        mu_revision_visit_writer(archive, &log->items[i].author);
+    }
+}
+
+void
+mu_revision_downgrade(struct mu_revisions *log)
+{
+    if (log->count > MU_REVISIONS_COUNT_MAX) {
+        log->items += log->count - MU_REVISIONS_COUNT_MAX;
+        log->count = MU_REVISIONS_COUNT_MAX;
+    }
+    for (uint32_t i = 0; i < log->count; i++) {
+        log->items[i].index = log->items[log->count - 1].index - (log->count - 1 - i);
+        log->items[i].author.writer = MU_WRITER_UNKNOWN;
+    }
+}
+
+bool
+mu_revision_is_by_cluster(const struct mu_revision_author *author)
+{
+    return strcmp(author->program, "musterd") == 0;
 }
 
 bool
@@ -129,7 +250,8 @@ mu_revision_is_sound(const struct mu_revisions *log, uint64_t index)
     }
     for (uint32_t i = 0; i < log->count; i++) {
         size += log->items[i].delta.size;
-        if (log->items[i].index != index - (log->count - 1 - i) ||
+        if ((i + 1 < log->count ? log->items[i].index >= log->items[i + 1].index
+                                : log->items[i].index != index) ||
             (i + 2 < log->count && log->items[i].delta.size > 0 &&
              log->items[i + 1].delta.size == 0)) {
             return false;
@@ -192,14 +314,19 @@ find_number(const struct mu_state *state, const char *text)
         return NULL;
     }
     if (epoch < 0 && !has_admin) {
-        return -epoch < (int64_t)log->count
-                   ? &log->items[(int64_t)log->count - 1 + epoch]
-                   : NULL;
+        for (uint32_t i = log->count; i > 1; i--) {
+            if (mu_writers_is_operator(log->items[i - 1].author.writer) && ++epoch == 0) {
+                return &log->items[i - 2];
+            }
+        }
+        return NULL;
     }
     for (uint32_t i = log->count; i > 0; i--) {
         const struct mu_revision *one = &log->items[i - 1];
+        const bool precedes_gap =
+            i < log->count && one->config_epoch < epoch && epoch < one[1].config_epoch;
 
-        if (one->config_epoch == epoch &&
+        if ((one->config_epoch == epoch || precedes_gap) &&
             (!has_admin || one->admin_epoch == admin)) {
             return one;
         }
@@ -304,7 +431,7 @@ const char *
 mu_revision_message(struct mu_arena *arena,
                     const struct mu_revision_author *author)
 {
-    return strcmp(author->program, "musterd") == 0
+    return mu_revision_is_by_cluster(author)
                ? mu_phrase_translate(arena, author->message)
                : author->message;
 }

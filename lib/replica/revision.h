@@ -10,10 +10,11 @@
  * to it; the newest is the configuration itself. It does not know what a
  * configuration means.
  *
- * Invariant: entries are sorted by index without a gap, and the newest belongs
+ * Invariant: entries are sorted by index, and the newest belongs
  * to state->config_index; those with content are the newest ones, without a
  * gap; no more than MU_REVISIONS_COUNT_MAX entries and MU_REVISIONS_SIZE_MAX
- * bytes of content. */
+ * bytes of content. Only the newest MU_REVISION_AGENTS_MAX entries of agents are kept, in
+ * addition to that count; the others leave the only gaps between the indexes. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,10 +23,13 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "base/span.h"
+#include "model/writers.h"
 #include "wire/archive.h"
 
 struct mu_state;
 struct mu_state_proposal;
+
+enum { MU_REVISION_AGENTS_MAX = 16 };
 
 /* The program of a revision that was kept from a conflict and never came into force. */
 #define MU_REVISION_KEPT "musterd (conflict)"
@@ -39,6 +43,7 @@ struct mu_revision_author {
     int64_t wall_ms;     /* Wall clock that the cluster had agreed on. */
     uint32_t objects_count; /* How many objects it changed; as counted by the
                                daemon that took it. */
+    enum mu_writer_kind writer;
 };
 
 struct mu_revision {
@@ -83,6 +88,17 @@ void mu_revision_visit_author(struct mu_archive *archive,
                               struct mu_revision_author *author);
 void mu_revision_visit(struct mu_archive *archive, struct mu_revisions *log);
 
+/* Visit what MU_FEATURE_WRITERS adds: a table of writers, and the writer of each revision. */
+void mu_revision_visit_table(struct mu_archive *archive, struct mu_writers *writers);
+void mu_revision_visit_writer(struct mu_archive *archive, struct mu_revision_author *author);
+void mu_revision_visit_writers(struct mu_archive *archive, struct mu_revisions *log);
+
+/* Converts 'log' to the form of release 0.3: no writers, no gaps and no additional entries. */
+void mu_revision_downgrade(struct mu_revisions *log);
+
+/* Returns true if musterd itself made the change. */
+bool mu_revision_is_by_cluster(const struct mu_revision_author *author);
+
 /* Tells whether 'log' fits a state whose newest configuration is 'index'. */
 bool mu_revision_is_sound(const struct mu_revisions *log, uint64_t index);
 
@@ -90,7 +106,8 @@ bool mu_revision_is_sound(const struct mu_revisions *log, uint64_t index);
 const struct mu_revision *mu_revision_newest(const struct mu_state *state);
 
 /* Finds what people call a revision: "0.12", "12", "0.12.3" as status shows it,
- * "-2" for the second before the newest, "current". Null when there is none, or
+ * "-2" for the one before the last two changes by operators, "current". A dropped
+ * revision of an agent stands for its predecessor. Null when there is none, or
  * its content is not kept any more; 'err' then names the oldest that is. */
 const struct mu_revision *mu_revision_find(const struct mu_state *state,
                                            const char *text,

@@ -346,6 +346,7 @@ struct mu_state_proposal {
     };
     struct mu_span former; /* Leads from 'xml' back to the configuration. */
     struct mu_revision_author author;
+    struct mu_writers writers; /* Those of 'xml'. */
     struct mu_span kept;   /* A revision that precedes 'xml' and never comes into force;
                               'former' then leads back from it. Empty: none. */
     bool was_interrupted;  /* A node that was asked has left the view since. */
@@ -394,6 +395,7 @@ struct mu_state {
     uint64_t config_view_epoch; /* Epoch in which it was accepted. */
     uint64_t config_index;     /* Counts accepted configurations. */
     struct mu_revisions revisions; /* The newest belongs to it. */
+    struct mu_writers writers; /* Of the configuration's entries. */
     struct mu_state_proposal proposal;
 
     struct mu_state_member *members; /* Of the view, sorted by node id. */

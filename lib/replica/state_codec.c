@@ -499,6 +499,15 @@ visit_remotes(struct mu_archive *archive, struct mu_state *state)
     }
 }
 
+static void
+visit_writers(struct mu_archive *archive, struct mu_state *state)
+{
+    mu_revision_visit_table(archive, &state->writers);
+    mu_revision_visit_writers(archive, &state->revisions);
+    mu_revision_visit_table(archive, &state->proposal.writers);
+    mu_revision_visit_writer(archive, &state->proposal.author);
+}
+
 /* Others get what all members speak; 'is_own' is all there is. */
 static void
 visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
@@ -554,6 +563,10 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     }
     if (is_own || mu_state_level(state) >= MU_FEATURE_UPDATE) {
         mu_update_visit(archive, &state->jobs.update);
+    }
+    /* A state without members has no level, and can be a recording of release 0.3. */
+    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_WRITERS)) {
+        visit_writers(archive, state);
     }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "model/writers.h"
 #include "whatif/balance_needs.h"
 
 static const char *
@@ -31,7 +32,9 @@ mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
         if (mu_time_parse(text_of(one, "at"), &revision.wall_ms) < 0) {
             revision.wall_ms = 0;
         }
-        mu_balance_record_add(arena, &history, &revision);
+        if (mu_writers_parse(text_of(one, "writer")) != MU_WRITER_AGENT) {
+            mu_balance_record_add(arena, &history, &revision);
+        }
     }
     return history;
 }

@@ -595,7 +595,7 @@ compare_config(struct pass *pass)
     if (state->config_index == pass->history->config_index || !newest) {
         return;
     }
-    if (kept) {
+    if (kept && kept + 1 == newest) {
         note_kept(pass, kept);
     }
     mu_text_format(text, sizeof(text),
@@ -603,7 +603,7 @@ compare_config(struct pass *pass)
                    state->admin_epoch, state->config_epoch, newest->author.user,
                    *newest->author.message ? MU_NOTES_MESSAGE_SEPARATOR : "",
                    newest->author.message);
-    if (strcmp(newest->author.program, "musterd") == 0) {
+    if (mu_revision_is_by_cluster(&newest->author)) {
         mu_phrase_translate_in(text, sizeof(text));
     }
     pass->history->trigger = link_make(NULL, "r%" PRId64 ".%" PRId64,

@@ -28,13 +28,14 @@ revision_build(const struct mu_state *state, const struct mu_revision *revision)
     json_t *json;
 
     mu_arena_init(&arena, 64 << 20);
-    json = json_pack("{s:s, s:o, s:s, s:s, s:s, s:s, s:I, s:b}", "revision",
+    json = json_pack("{s:s, s:o, s:s, s:s, s:s, s:s, s:I, s:b, s:s}", "revision",
                      name_of(revision, text), "at",
                      mu_show_time(author->wall_ms), "by", author->user, "node",
                      author->node, "program", author->program, "message",
                      mu_revision_message(&arena, author), "objects",
                      (json_int_t)author->objects_count, "kept",
-                     mu_revision_has_content(state, revision) ? 1 : 0);
+                     mu_revision_has_content(state, revision) ? 1 : 0, "writer",
+                     mu_writers_name(author->writer));
     mu_arena_done(&arena);
     return json;
 }
@@ -43,8 +44,13 @@ const struct mu_revision *
 mu_show_kept_revision(const struct mu_state *state)
 {
     const struct mu_revisions *log = &state->revisions;
-    const struct mu_revision *kept = log->count > 1 ? &log->items[log->count - 2] : NULL;
+    const struct mu_revision *kept;
+    uint32_t count = log->count;
 
+    while (count > 0 && log->items[count - 1].author.writer == MU_WRITER_AGENT) {
+        count--;
+    }
+    kept = count > 1 ? &log->items[count - 2] : NULL;
     return kept && strcmp(kept->author.program, MU_REVISION_KEPT) == 0 ? kept : NULL;
 }
 

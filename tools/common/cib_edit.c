@@ -145,6 +145,7 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
         edit->before_size);
     edit->base = mu_arena_strdup(&tool->arena, mu_field_text(result, "base"));
     edit->has_status = with_status;
+    edit->has_writers = mu_field_is_true(result, "has_writers");
     tool->is_partial = mu_field_is_true(result, "partial");
     tool->is_status_hidden = mu_field_is_true(result, "status_hidden");
     edit->in_force = in_force_find(json_object_get(result, "configuration"),
@@ -548,10 +549,33 @@ request_make(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
                      "digest", digest);
 }
 
+enum mu_cib_edit_restore
+mu_cib_edit_restore_mode(void)
+{
+    const char *mode = getenv("MUSTER_RESTORE");
+
+    if (mu_text_equal_or_null(mode, "force")) {
+        return MU_CIB_EDIT_FORCED_RESTORE;
+    }
+    return mu_text_equal_or_null(mode, "1") ? MU_CIB_EDIT_RESTORE : MU_CIB_EDIT_NO_RESTORE;
+}
+
+static enum mu_change_source
+source_of(const struct mu_cib_edit *edit)
+{
+    if (edit->source != MU_SOURCE_EXTERNAL) {
+        return edit->source;
+    }
+    if (getenv("OCF_RESOURCE_INSTANCE")) {
+        return MU_SOURCE_AGENT;
+    }
+    return edit->tool->is_peer ? MU_SOURCE_EXTERNAL : MU_SOURCE_COMMAND;
+}
+
 static bool
 is_restore(const struct mu_cib_edit *edit)
 {
-    return edit->is_restore || mu_text_equal_or_null(getenv("MUSTER_RESTORE"), "1");
+    return edit->is_restore || mu_cib_edit_restore_mode() != MU_CIB_EDIT_NO_RESTORE;
 }
 
 static int
@@ -564,6 +588,10 @@ change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_
     if (is_restore(edit) &&
         mu_validate_find_schedule_fault(edit->tool, mu_cib_edit_before(edit), edit->doc)) {
         (void)json_object_set_new(request, "restore", json_true());
+    }
+    if (edit->has_writers) {
+        (void)json_object_set_new(request, "source",
+                                  json_string(mu_writers_source_name(source_of(edit))));
     }
     mu_client_sign(edit->tool, request);
     *answer = (struct mu_client_answer){.takes_refusal = true};

@@ -15,6 +15,7 @@
 #include "base/attr.h"
 #include "base/text.h"
 #include "doc/doc.h"
+#include "model/writers.h"
 #include "tools/common/tool.h"
 
 /* Which counter a commit advances: by default, that of what has changed. */
@@ -38,6 +39,8 @@ struct mu_cib_edit {
                          faster. */
     bool is_silent;   /* Commit without a word on success. */
     bool is_restore;  /* It was in force before: see "restore" in muster-api(7). */
+    bool has_writers; /* The daemon supports the request "writers" and the field "source". */
+    enum mu_change_source source; /* By default, it follows from the program. */
     const char *revision; /* That a commit to the cluster has made, or null. */
     struct mu_doc *facts; /* What cib_facts.h added to 'doc', or null. */
     /* For a preview: the cluster returns to this configuration by itself once the plan
@@ -50,6 +53,15 @@ struct mu_cib_edit {
     enum mu_cib_edit_touched touched;
     bool is_replacement; /* See mu_cib_access_allows(). */
 };
+
+enum mu_cib_edit_restore {
+    MU_CIB_EDIT_NO_RESTORE,
+    MU_CIB_EDIT_RESTORE,
+    MU_CIB_EDIT_FORCED_RESTORE,
+};
+
+/* Returns whether "muster cluster restore" runs this command, which it always gives --force. */
+enum mu_cib_edit_restore mu_cib_edit_restore_mode(void);
 
 /* A <cib> that holds nothing. */
 extern const char mu_cib_edit_empty[];
