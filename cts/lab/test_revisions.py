@@ -11,6 +11,10 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import DUMMY, LabTest, run_tests  # noqa: E402
 
+PCMK = "/usr/libexec/muster/pcmk"
+FENCE = ('<rsc_location id="fence-peer" rsc="dbs"><rule id="fence-rule" role="Master" score="-INFINITY">'
+         '<expression id="fence-node" attribute="#uname" operation="ne" value="node1"/></rule></rsc_location>')
+
 
 class Revisions(LabTest):
     def setUp(self):
@@ -30,6 +34,83 @@ class Revisions(LabTest):
         self.assertEqual(logs[0], logs[1])
         self.assertEqual(logs[0], logs[2])
         return logs[0]
+
+    def mark(self, value):
+        """What a hook does."""
+        self.lab.run("node1", f"{PCMK}/crm_attribute", "-N", "node2", "-n", "copy", "-v", value)
+
+    def replicate(self):
+        """Saves a database whose replica is good, and then breaks the replication."""
+        self.addCleanup(self.tool, "node", "attribute", "node2", "delete", "copy")
+        self.good("configure", "load", "update", "-",
+                  text=f"primitive db ocf:heartbeat:Stateful\nms dbs db\nprimitive a {DUMMY} meta priority=1")
+        self.mark("good")
+        self.good("configure", "save", "/tmp/old.crm")
+        self.good("configure", "save", "xml", "/tmp/old.xml")
+        self.good("cluster", "backup", "/tmp/old.tar", "--force")
+        self.good("cib", "new", "old", "force")
+        revision = self.log()[0]["revision"]
+        self.mark("stale")
+        self.lab.run("node1", f"{PCMK}/cibadmin", "-C", "-o", "constraints", "-X", FENCE)
+        return revision
+
+    def test_an_old_configuration_changes_only_declarations(self):
+        revision = self.replicate()
+        self.addCleanup(self.good, "node", "online", "node3")
+        self.good("maintenance", "start", "resource", "a", "--for", "1h")
+        self.good("node", "standby", "node3")
+        self.good("resource", "ban", "dbs", "node2")
+        expected = self.configuration()
+        for command in (("apply", "/tmp/old.crm"), ("apply", "--force", "/tmp/old.xml"),
+                        ("configure", "load", "update", "/tmp/old.crm"),
+                        ("configure", "load", "replace", "/tmp/old.xml"), ("rollback", revision, "--yes"),
+                        ("cluster", "restore", "/tmp/old.tar", "--yes")):
+            with self.subTest(command):
+                self.good("resource", "meta", "a", "set", "priority", "2")
+                self.assertIn('"copy"', self.done(*command).stderr)
+                self.assertEqual(self.configuration(), expected)
+                newest = self.log()[0]
+                self.good(*command)
+                self.assertEqual(self.log()[0], newest)
+        self.good("apply", "--no-wait", "--replace-overrides", "/tmp/old.crm")
+        self.assertNotRegex(self.configuration(), "maintenance|standby=on|cli-ban|copy=good")
+        self.good("apply", "--no-wait", "--replace-all", "/tmp/old.crm")
+        self.assertEqual(self.good("configure", "show"), self.lab.run("node1", "cat", "/tmp/old.crm").stdout)
+
+    def test_editors_and_shadow_copies_keep_what_changed_meanwhile(self):
+        self.replicate()
+        self.addCleanup(self.good, "node", "attribute", "node2", "delete", "rack")
+        self.good("--shadow", "old", "node", "attribute", "node2", "set", "rack", "7")
+        self.good("cib", "commit", "old")
+        self.assertRegex(self.configuration(), "copy=stale rack=7|rack=7 copy=stale")
+        self.good("configure", "filter", "sed s/stale/good/\\;s/rack=7/rack=8/; muster resource unmanage a >&2")
+        for text in ("copy=stale", "rack=8", "is-managed=false", "fence-peer"):
+            self.assertIn(text, self.configuration())
+        self.good("configure", "filter", "sed s/is-managed=false//")
+        self.good("configure", text="delete fence-peer\ncommit\n")
+        self.assertNotRegex(self.configuration(), "is-managed|fence-peer")
+
+    def test_rollback_undoes_the_last_change_of_an_operator(self):
+        self.replicate()
+        self.good("resource", "ban", "a", "node3")
+        for stamp in range(20):
+            self.mark(f"at{stamp}")
+        self.assertEqual([one["writer"] for one in self.same_everywhere()[:17]], ["agent"] * 16 + ["override"])
+        self.good("rollback", "-1", "--yes")
+        self.assertNotIn("cli-ban", self.configuration())
+        self.assertRegex(self.configuration(), "(?s)copy=at19.*fence-peer")
+
+    def test_a_value_of_an_unknown_writer_needs_force(self):
+        self.replicate()
+        self.good("node", "attribute", "node2", "set", "copy", "broken")
+        done = self.tool("apply", "/tmp/old.crm")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, '(?s)"broken" to "good".*--force')
+        self.assertEqual(self.tool("cluster", "restore", "/tmp/old.tar", "--yes").returncode, 1)
+        self.good("apply", "/tmp/old.crm", "--keep-unknown")
+        self.assertIn("copy=broken", self.configuration())
+        self.good("apply", "/tmp/old.crm", "--force", "--no-wait")
+        self.assertRegex(self.configuration(), "(?s)copy=good.*fence-peer")
 
     def test_each_change_has_an_author_a_reason_and_a_size(self):
         self.define("a")
@@ -126,6 +207,8 @@ class Revisions(LabTest):
         self.define("a")
         self.good("resource", "meta", "a", "set", "priority", "3", "-m",
                   "before the night")
+        self.addCleanup(self.good, "node", "attribute", "node2", "delete", "copy")
+        self.mark("stale")
         before = self.same_everywhere()
         for node in self.lab.nodes:
             self.lab.cut(node)
@@ -135,6 +218,8 @@ class Revisions(LabTest):
         self.assertEqual(self.same_everywhere(), before)
         self.assertIn("- \tmeta priority=3", self.good(
             "rollback", "-1", "--dry-run").replace("- primitive a", "- "))
+        self.good("configure", "load", "update", "-", text="node node2")
+        self.assertIn("copy=stale", self.configuration())
 
     def test_apply_tells_what_came_of_each_action(self):
         self.define("a")

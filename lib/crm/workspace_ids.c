@@ -104,6 +104,15 @@ key_is_equal(const struct mu_doc_element *a, const struct mu_doc_element *b,
     return !left == !right && (!left || strcmp(left, right) == 0);
 }
 
+/* The set of a time-limited override comes and goes in front of a plain set, which must keep
+ * its ids. */
+static bool
+may_match(const struct mu_doc_element *a, const struct mu_doc_element *b)
+{
+    return !mu_doc_first_named(a, "rule") == !mu_doc_first_named(b, "rule") ||
+           (!mu_doc_next_named(a, mu_doc_name(a)) && !mu_doc_next_named(b, mu_doc_name(b)));
+}
+
 /* Takes that part out of 'old' which is 'element' in an older version. */
 static struct mu_doc_element *
 match_take(const struct part *part, const struct mu_doc_element *element,
@@ -111,8 +120,8 @@ match_take(const struct part *part, const struct mu_doc_element *element,
 {
     for (struct mu_doc_element *match = mu_doc_first(old); match;
          match = mu_doc_next(match)) {
-        bool is_equal =
-            mu_doc_is(match, part->tag) && !mu_doc_get(match, "id-ref");
+        bool is_equal = mu_doc_is(match, part->tag) && !mu_doc_get(match, "id-ref") &&
+                        may_match(element, match);
 
         for (size_t i = 0; part->keys[i] && is_equal; i++) {
             is_equal = key_is_equal(element, match, part->keys[i]);

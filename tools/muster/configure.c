@@ -24,6 +24,7 @@
 #include "tools/common/output.h"
 #include "tools/common/validate.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/declare.h"
 #include "tools/muster/json_result.h"
 #include "tools/muster/xml_merge.h"
 
@@ -523,6 +524,7 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
     if (!code && strcmp(mode, "push") == 0 && (is_apply || edit->base)) {
         mu_cib_edit_keep_nodes(edit);
     }
+    code = code ? code : mu_declare_limit(edit, NULL, MU_PRESERVE_DECLARATIONS);
     if (!code) {
         mu_muster_configure_warn(edit);
         warn_of_loss(edit, thing);

@@ -14,6 +14,7 @@
 #include "tools/common/preview.h"
 #include "tools/common/validate.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/declare.h"
 #include "tools/muster/json_result.h"
 
 enum { LINE_SIZE_MAX = 300 };
@@ -104,6 +105,9 @@ change(struct mu_cib_edit *edit, void *context)
         code = mu_tool_fail(tool, "cannot read the uncommitted changes; run "
                                   "\"refresh\" to discard them");
     } else {
+        code = mu_declare_rebase(edit, before, after, merge->is_forced);
+    }
+    if (!code) {
         work.before = before;
         work.after = after;
         if (mu_merge_config(&work, &report)) {

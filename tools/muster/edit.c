@@ -13,6 +13,7 @@
 #include "tools/common/agents.h"
 #include "tools/common/error.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/declare.h"
 #include "tools/muster/xml_merge.h"
 
 /* What was shown, and what came back. */
@@ -22,6 +23,7 @@ struct editing {
     const char *text;
     size_t size;
     bool is_xml;
+    struct mu_span base; /* The CIB when the text was written. */
 };
 
 #define PLACE "/tmp/muster-edit.XXXXXX"
@@ -47,7 +49,7 @@ take_words(struct mu_tool *tool, int argc, char **argv,
 
 /* Writes what is to be changed into a new file of the name pattern 'path'. */
 static int
-write_objects(struct mu_tool *tool, const struct editing *editing, char *path)
+write_objects(struct mu_tool *tool, struct editing *editing, char *path)
 {
     struct mu_text_buffer text;
     struct mu_cib_edit edit;
@@ -65,6 +67,7 @@ write_objects(struct mu_tool *tool, const struct editing *editing, char *path)
                                                                : NULL,
                                    .count = editing->count},
         &text);
+    editing->base = mu_cib_edit_before(&edit);
     mu_cib_edit_close(&edit);
     if (code) {
         return code;
@@ -140,8 +143,13 @@ change(struct mu_cib_edit *edit, void *context)
                                      .providers = mu_agents_find_providers,
                                      .context = &edit->tool->arena,
                                      .is_forced = true};
+    struct mu_errbuf err = {0};
+    struct mu_doc *base;
     int code;
 
+    if (mu_doc_parse(editing->base, &base, &err)) {
+        return mu_tool_fail_errbuf(edit->tool, "the configuration", &err);
+    }
     if (editing->count == 0) {
         options.mode = MU_CRM_PUSH;
     }
@@ -151,6 +159,8 @@ change(struct mu_cib_edit *edit, void *context)
                            editing->size, "update")
             : mu_muster_configure_apply(edit, "the edited configuration",
                                         editing->text, editing->size, &options);
+    code = code ? code : mu_declare_limit(edit, base, MU_PRESERVE_OVERRIDES);
+    mu_doc_free(base);
     if (!code) {
         mu_muster_configure_warn(edit);
     }

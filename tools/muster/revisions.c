@@ -13,6 +13,9 @@
 #include "tools/common/preview.h"
 #include "tools/common/table.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/declare.h"
+
+enum { TRIES_COUNT_MAX = 8 };
 
 /* A revision with its content, as the daemon told it. */
 struct told {
@@ -20,6 +23,19 @@ struct told {
     const char *name;
     struct mu_span xml; /* A whole <cib>. */
 };
+
+/* The changes by operators that a rollback undoes. */
+struct undone {
+    const char *newest; /* The revision of the last one; null if there is none. */
+    enum mu_preserve_scope scope;
+    bool has_declaration;
+};
+
+static enum mu_writer_kind
+writer_of(const json_t *revision)
+{
+    return mu_writers_parse(mu_field_text(revision, "writer"));
+}
 
 static bool
 is_from_conflict(const json_t *revision)
@@ -55,7 +71,8 @@ write_table(struct mu_tool *tool, const json_t *revisions)
         row = mu_table_add(&table);
         row->cells[0].text = mu_field_text(one, "revision");
         row->cells[1].text = mu_precondition_time(tool, one);
-        row->cells[2].text = mu_precondition_author(tool, one);
+        row->cells[2].text = mu_text_make(&tool->arena, "%s%s", mu_precondition_author(tool, one),
+                                          writer_of(one) == MU_WRITER_AGENT ? " (agent)" : "");
         row->cells[3].text =
             is_from_conflict(one)
                 ? "not applied"
@@ -208,19 +225,73 @@ restore(struct mu_cib_edit *edit, const struct told *told)
     return MU_TOOL_OK;
 }
 
+/* An override is undone only if the operator can mean nothing else: the rollback covers a
+ * single change, or nothing but overrides. */
+static int
+undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_undone)
+{
+    json_t *answer = NULL;
+    size_t count = 0;
+    const json_t *one;
+    size_t i;
+    int code = mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"), &answer);
+
+    *ret_undone = (struct undone){0};
+    json_array_foreach(json_object_get(answer, "revisions"), i, one)
+    {
+        const char *name = mu_field_text(one, "revision");
+
+        if (mu_text_natural_cmp(name, target->name) <= 0) {
+            break;
+        }
+        if (mu_writers_is_operator(writer_of(one))) {
+            ret_undone->has_declaration |= writer_of(one) != MU_WRITER_OVERRIDE;
+            if (count++ == 0) {
+                ret_undone->newest = mu_arena_strdup(&tool->arena, name);
+            }
+        }
+    }
+    json_decref(answer);
+    ret_undone->scope = (ret_undone->has_declaration && count > 1) || is_from_conflict(target->json)
+                            ? MU_PRESERVE_TARGET_ROLES
+                            : MU_PRESERVE_OVERRIDES;
+    return code;
+}
+
+/* What has changed after the operator's last revision is not the operator's to undo. */
+static int
+restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
+{
+    struct mu_errbuf err = {0};
+    struct mu_doc *base = NULL;
+    struct told newest = {0};
+    int code = undone->newest ? fetch(edit->tool, undone->newest, &newest) : MU_TOOL_OK;
+
+    if (!code && undone->newest && mu_doc_parse(newest.xml, &base, &err) < 0) {
+        code = mu_tool_fail_errbuf(edit->tool, newest.name, &err);
+    }
+    code = code ? code : mu_declare_limit(edit, base, undone->scope);
+    edit->source = undone->has_declaration ? MU_SOURCE_FILE : MU_SOURCE_COMMAND;
+    mu_doc_free(base);
+    json_decref(newest.json);
+    return code;
+}
+
 /* Shows the way back, asks, goes. */
 static int
-go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
+go_back(struct mu_tool *tool, const struct told *told, const struct undone *undone,
+        struct mu_cib_edit *edit)
 {
     int code = restore(edit, told);
 
+    code = code ? code : restore_limit(edit, undone);
     if (code) {
         return code;
     }
     if (!mu_cib_edit_has_changed(edit)) {
         mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
         mu_tool_say(tool,
-                    "nothing to change: the configuration already "
+                    "nothing to change: the declared configuration already "
                     "matches revision %s",
                     told->name);
         return MU_TOOL_OK;
@@ -249,14 +320,46 @@ go_back(struct mu_tool *tool, const struct told *told, struct mu_cib_edit *edit)
     if (!code && !tool->is_dry_run && !edit->was_refused) {
         mu_tool_say(tool, "rolled back to revision %s", told->name);
     }
-    return edit->was_refused ? mu_precondition_report(tool, edit->base) : code;
+    return code;
+}
+
+/* Starts again if an agent was faster, but not if another operator was. */
+static int
+roll_back(struct mu_tool *tool, const struct told *told)
+{
+    const char *first_base = NULL;
+    const char *newest = NULL;
+
+    for (unsigned i = 0; i < TRIES_COUNT_MAX; i++) {
+        struct mu_cib_edit edit;
+        struct undone undone;
+        int code = mu_cib_edit_open(tool, true, &edit);
+
+        if (code) {
+            return code;
+        }
+        code = undone_find(tool, told, &undone);
+        if (i == 0) {
+            first_base = edit.base;
+            newest = undone.newest;
+        }
+        if (!code) {
+            code = mu_text_equal_or_null(newest, undone.newest)
+                       ? go_back(tool, told, &undone, &edit)
+                       : mu_precondition_report(tool, first_base);
+        }
+        mu_cib_edit_close(&edit);
+        if (!edit.was_refused) {
+            return code;
+        }
+    }
+    return mu_precondition_report(tool, first_base);
 }
 
 int
 mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
 {
     struct told told = {0};
-    struct mu_cib_edit edit;
     int code;
 
     if (tool->file) {
@@ -267,11 +370,7 @@ mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
     tool->draft = NULL;
     code = fetch(tool, argv[0], &told);
     if (!code) {
-        code = mu_cib_edit_open(tool, true, &edit);
-    }
-    if (!code) {
-        code = go_back(tool, &told, &edit);
-        mu_cib_edit_close(&edit);
+        code = roll_back(tool, &told);
     }
     json_decref(told.json);
     return code ? code : mu_client_settle(tool);

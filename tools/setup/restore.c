@@ -10,6 +10,7 @@
 
 #include "doc/doc.h"
 #include "model/config.h"
+#include "tools/common/arguments.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/setup/archive.h"
@@ -269,15 +270,20 @@ xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, s
     char path[] = "/run/muster/restore.XXXXXX";
     const char *message = mu_setup_message(
         tool, mu_text_make(&tool->arena, "restored from %s", restore->path));
+    static const char *const options[] = {"--replace-all", "--replace-overrides", "--keep-unknown"};
+    const char *argv[11] = {"muster", "--force", message, "configure", "load", "replace", path};
+    size_t count = 7;
     int fd = mkstemp(path);
-    int rc = fd < 0 || close(fd) < 0 ||
-             mu_tool_write_file(path, xml, size) ||
-             setenv("MUSTER_RESTORE", "1", 1) < 0 ||
-             mu_setup_machine_run((const char *[]){"muster", "--force", message,
-                                                   "configure", "load",
-                                                   "replace", path, NULL},
-                                  is_part);
+    int rc;
 
+    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+        if (mu_arguments_has(tool, options[i])) {
+            argv[count++] = options[i];
+        }
+    }
+    rc = fd < 0 || close(fd) < 0 || mu_tool_write_file(path, xml, size) ||
+         setenv("MUSTER_RESTORE", tool->is_forced ? "force" : "1", 1) < 0 ||
+         mu_setup_machine_run(argv, is_part);
     (void)unlink(path);
     return rc == 0;
 }
@@ -294,9 +300,8 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
         return MU_TOOL_FAILED;
     }
     if (!is_loaded || !xml_load(tool, restore, restore->cib->data, restore->cib->size, false)) {
-        return mu_tool_fail(tool, "cannot load the configuration; check "
-                                  "\"muster status\", then run this command "
-                                  "again");
+        return mu_tool_fail(tool, "cannot load the configuration; see the messages above and "
+                                  "\"muster status\", then run this command again");
     }
     mu_output_line("The configuration is restored.");
     return MU_TOOL_OK;

@@ -43,9 +43,10 @@ export default function open({id}) {
           at > 0 && link(`Newer: ${all[at - 1].revision}`, "revision", all[at - 1].revision),
           link("All revisions", "revisions"))),
       !wasNeverApplied(one) && card("What this revision changed", drawDifference(previous, one, pageOwn),
-        one === newest && canRestore(previous) && el("div", {class: "row"},
+        one === all.find(other => !["agent", "cluster"].includes(other.writer)) &&
+        canRestore(previous) && el("div", {class: "row"},
           rollBack(previous), el("span", {class: "dim"}, "Undoes this change."))),
-      one !== newest && card("What a rollback to this revision would change", drawDifference(newest, one, pageSince),
+      one !== newest && card("How this revision differs from the current one", drawDifference(newest, one, pageSince),
         canRestore(one) && el("div", {class: "row"}, rollBack(one))),
     ];
   };

@@ -27,5 +27,5 @@ export const findById = (root, id) => root.querySelector(`[id="${CSS.escape(id)}
 export const editConfiguration = edit => async () => {
   const {root, revision} = await fetchConfiguration();
   edit(root);
-  return {do: "apply", text: new XMLSerializer().serializeToString(root), revision};
+  return {do: "apply", text: new XMLSerializer().serializeToString(root), overrides: true, revision};
 };

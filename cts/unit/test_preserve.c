@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A file changes only what the operator has declared, whenever the file was saved. */
+
+#include <check.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/prng.h"
+#include "crm/crm.h"
+#include "crm/preserve.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define RESOURCES "primitive web Dummy meta priority=1\nprimitive db Stateful\n"
+#define CLUSTER "node 1: n1\nnode 2: n2\n" RESOURCES "clone dbs db meta promotable=true\n"
+#define FENCE(id, node) "location " id " dbs rule $role=Master -inf: #uname ne " node
+
+/* Statements that write an entry, write another value, and delete the entry. */
+static const struct writes {
+    enum mu_change_source source;
+    enum mu_writer_kind writer;
+    const char *texts[3];
+} writes[] = {
+    {MU_SOURCE_AGENT,
+     MU_WRITER_AGENT,
+     {"node n2 attributes copy=good", "node n2 attributes copy=stale", "node n2"}},
+    {MU_SOURCE_AGENT,
+     MU_WRITER_AGENT,
+     {"primitive db Stateful params at=1", "primitive db Stateful params at=2",
+      "primitive db Stateful"}},
+    {MU_SOURCE_EXTERNAL,
+     MU_WRITER_AGENT,
+     {"property sr: site_B=SOK", "property sr: site_B=SFAIL", "delete sr"}},
+    {MU_SOURCE_EXTERNAL, MU_WRITER_AGENT, {FENCE("peer", "n1"), FENCE("peer", "n2"), "delete peer"}},
+    {MU_SOURCE_COMMAND,
+     MU_WRITER_OVERRIDE,
+     {"node n1 attributes standby=on", "node n1 attributes standby=off", "node n1"}},
+    {MU_SOURCE_EXTERNAL,
+     MU_WRITER_OVERRIDE,
+     {"property maintenance-mode=true", "property maintenance-mode=false",
+      "delete cib-bootstrap-options"}},
+    {MU_SOURCE_COMMAND,
+     MU_WRITER_OVERRIDE,
+     {"location cli-prefer-web web inf: n1", "location cli-prefer-web web inf: n2",
+      "delete cli-prefer-web"}},
+    {MU_SOURCE_COMMAND,
+     MU_WRITER_OVERRIDE,
+     {"primitive web Dummy meta $id=cli-maintenance-web inf: rule date lt 2099-01-01 "
+      "maintenance=true meta $id=web-meta_attributes priority=1",
+      "primitive web Dummy meta $id=web-meta_attributes priority=1 target-role=Stopped",
+      "primitive web Dummy meta $id=web-meta_attributes priority=1"}},
+};
+
+static struct mu_arena arena;
+static struct mu_doc *current;
+static struct mu_writers writers;
+static struct mu_preserve options;
+
+static struct mu_doc *
+text_apply(const char *text, enum mu_crm_mode mode)
+{
+    struct mu_doc *doc = mu_doc_copy(current);
+    struct mu_report report;
+
+    mu_report_init(&report, &arena);
+    if (mu_crm_apply(doc, (struct mu_span){(const unsigned char *)text, strlen(text)},
+                     &(struct mu_crm_options){.mode = mode}, &report)) {
+        ck_abort_msg("%s: %s", text, report.items[0].text);
+    }
+    return doc;
+}
+
+static enum mu_writer_kind
+commit(struct mu_doc *doc, enum mu_change_source source)
+{
+    const enum mu_writer_kind writer = mu_writers_record(
+        &writers, mu_cib_entry_list(&arena, current), mu_cib_entry_list(&arena, doc), source);
+
+    mu_doc_free(current);
+    current = doc;
+    return writer;
+}
+
+static enum mu_writer_kind
+change(enum mu_change_source source, const char *text)
+{
+    return commit(text_apply(text, strstr(text, "delete") ? MU_CRM_TYPED : MU_CRM_UPDATE), source);
+}
+
+static mu_preserve_findings
+apply(const char *text)
+{
+    mu_preserve_findings findings;
+
+    options.proposed = text_apply(text, MU_CRM_PUSH);
+    options.current = current;
+    options.writers = writers;
+    findings = mu_preserve_run(&arena, &options);
+    (void)commit(options.proposed, MU_SOURCE_FILE);
+    return findings;
+}
+
+static const char *
+print(enum mu_crm_detail detail)
+{
+    struct mu_text_buffer text;
+    struct mu_report report;
+
+    mu_report_init(&report, &arena);
+    mu_text_buffer_init(&text, &arena);
+    ck_assert(!mu_crm_print(current, &(struct mu_crm_selection){0},
+                            &(struct mu_crm_print_options){.detail = detail}, &report, &text));
+    return text.data;
+}
+
+static bool
+has(const char *text)
+{
+    return strstr(print(MU_CRM_BRIEF), text);
+}
+
+static bool
+is_only(mu_preserve_findings findings, enum mu_preserve_outcome outcome)
+{
+    return findings.count == 1 && findings.items[0].outcome == outcome;
+}
+
+static void
+setup(void)
+{
+    mu_arena_init(&arena, 1 << 30);
+    current = mu_doc_new("configuration");
+    writers = (struct mu_writers){.is_tracked = true};
+    options = (struct mu_preserve){0};
+    (void)apply(CLUSTER);
+}
+
+static void
+teardown(void)
+{
+    mu_doc_free(current);
+    mu_arena_done(&arena);
+}
+
+START_TEST(no_saved_file_changes_what_others_wrote)
+{
+    const char *files[30] = {CLUSTER};
+    unsigned steps[COUNT(writes)] = {0};
+    struct mu_prng prng;
+
+    mu_prng_init(&prng, (uint64_t)_i);
+    for (size_t i = 1; i < COUNT(files); i++) {
+        const size_t at = mu_prng_below(&prng, COUNT(writes));
+        const char *file;
+        const char *expected;
+
+        ck_assert_int_eq(change(writes[at].source, writes[at].texts[steps[at]++ % 3]),
+                         writes[at].writer);
+        files[i] = print(MU_CRM_BRIEF);
+        file = files[mu_prng_below(&prng, i + 1)];
+        expected = print(MU_CRM_FULL);
+        (void)apply(file);
+        ck_assert_str_eq(print(MU_CRM_FULL), expected);
+        (void)apply(mu_text_make(&arena, "%sprimitive extra Dummy\n", file));
+        (void)change(MU_SOURCE_COMMAND, "delete extra");
+        ck_assert_str_eq(print(MU_CRM_FULL), expected);
+    }
+}
+END_TEST
+
+START_TEST(a_file_can_change_and_remove_its_declarations)
+{
+    (void)apply(CLUSTER "property maintenance-mode=true site=a\n" FENCE("mine", "n1"));
+    ck_assert(has("maintenance-mode=true") && has("site=a") && has("mine"));
+    ck_assert(apply(CLUSTER "property site=b").count == 0);
+    ck_assert(!has("maintenance-mode") && has("site=b") && !has("mine"));
+    ck_assert(writers.count == 0);
+}
+END_TEST
+
+START_TEST(a_value_that_an_override_never_had_is_a_declaration)
+{
+    (void)apply("primitive a Dummy\ngroup g a");
+    (void)change(MU_SOURCE_COMMAND, "primitive a Dummy meta target-role=Started");
+    (void)apply("primitive a Dummy meta target-role=Stopped\ngroup g a");
+    ck_assert(has("Stopped"));
+    (void)change(MU_SOURCE_COMMAND, "primitive a Dummy meta target-role=Started");
+    (void)apply("primitive a Dummy\ngroup g a meta target-role=Stopped");
+    ck_assert(has("Stopped") && !has("Started"));
+}
+END_TEST
+
+START_TEST(replacing_overrides_keeps_the_values_of_agents)
+{
+    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=true");
+    ck_assert(is_only(apply(CLUSTER "property maintenance-mode=false"), MU_PRESERVE_KEPT_OVERRIDE));
+    (void)change(MU_SOURCE_EXTERNAL, FENCE("peer", "n1"));
+    options.scope = MU_PRESERVE_OVERRIDES;
+    ck_assert(is_only(apply(CLUSTER), MU_PRESERVE_KEPT_AGENT));
+    ck_assert(has("peer") && !has("maintenance-mode"));
+}
+END_TEST
+
+START_TEST(an_unknown_writer_matters_only_for_promotions)
+{
+    (void)change(MU_SOURCE_BACKUP, "node n2 attributes copy=stale\nlocation home web 5: n1\n"
+                                   "property maintenance-mode=true batch-limit=3");
+    if (_i) {
+        writers = mu_writers_assume(mu_cib_entry_list(&arena, current));
+    }
+    ck_assert(apply(print(MU_CRM_BRIEF)).count == 0);
+    options.keeps_unknown = true;
+    (void)apply(CLUSTER);
+    ck_assert(has("copy=stale") && has("maintenance-mode") && !has("home") && !has("batch-limit"));
+    options.keeps_unknown = false;
+    ck_assert(is_only(apply(CLUSTER "property maintenance-mode=true"), MU_PRESERVE_UNKNOWN));
+}
+END_TEST
+
+START_TEST(a_corrected_or_loaded_value_of_an_agent_stays_protected)
+{
+    (void)change(MU_SOURCE_AGENT, "node n2 attributes copy=good");
+    (void)change(MU_SOURCE_COMMAND, "node n2 attributes copy=stale");
+    ck_assert(is_only(apply(CLUSTER), MU_PRESERVE_UNKNOWN));
+    (void)apply(RESOURCES);
+    ck_assert(is_only(apply(CLUSTER "property db_REPL_INFO=n1"), MU_PRESERVE_IMPORTED));
+    ck_assert(is_only(apply(CLUSTER "property db_REPL_INFO=n2"), MU_PRESERVE_UNKNOWN));
+}
+END_TEST
+
+START_TEST(a_constraint_is_lost_quietly_only_with_its_service)
+{
+    (void)change(MU_SOURCE_EXTERNAL, FENCE("peer", "n1"));
+    if (_i) {
+        ck_assert(apply("primitive web Dummy").count == 0);
+    } else {
+        ck_assert(is_only(apply(RESOURCES "ms renamed db"), MU_PRESERVE_ORPHANED));
+    }
+    ck_assert(!has("peer"));
+}
+END_TEST
+
+START_TEST(the_rows_of_deleted_entries_are_limited)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    for (unsigned i = 0; i <= MU_WRITERS_DELETED_MAX; i++) {
+        mu_text_buffer_add(&text, "location l%u web 1: n1\n", i);
+    }
+    (void)change(MU_SOURCE_AGENT, text.data);
+    ck_assert(writers.count == MU_WRITERS_DELETED_MAX + 1);
+    (void)commit(text_apply(CLUSTER, MU_CRM_PUSH), MU_SOURCE_AGENT);
+    ck_assert(writers.count == MU_WRITERS_DELETED_MAX);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("preserve");
+    TCase *cases = tcase_create("preserve");
+    SRunner *runner;
+    int failed;
+
+    tcase_set_timeout(cases, 300);
+    tcase_add_checked_fixture(cases, setup, teardown);
+    tcase_add_loop_test(cases, no_saved_file_changes_what_others_wrote, 0, 10);
+    tcase_add_test(cases, a_file_can_change_and_remove_its_declarations);
+    tcase_add_test(cases, a_value_that_an_override_never_had_is_a_declaration);
+    tcase_add_test(cases, replacing_overrides_keeps_the_values_of_agents);
+    tcase_add_loop_test(cases, an_unknown_writer_matters_only_for_promotions, 0, 2);
+    tcase_add_test(cases, a_corrected_or_loaded_value_of_an_agent_stays_protected);
+    tcase_add_loop_test(cases, a_constraint_is_lost_quietly_only_with_its_service, 0, 2);
+    tcase_add_test(cases, the_rows_of_deleted_entries_are_limited);
+    suite_add_tcase(suite, cases);
+    runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

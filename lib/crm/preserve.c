@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "crm/preserve.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "crm/graft.h"
+#include "model/names.h"
+
+struct versions {
+    const struct mu_cib_entry *current;  /* Or null. */
+    const struct mu_cib_entry *proposed; /* Or null. */
+    const struct mu_cib_entry *entry;    /* One of the two that is not null. */
+};
+
+struct merge {
+    struct mu_arena *arena;
+    const struct mu_preserve *input;
+    const struct mu_cib_entries *current;
+    const struct mu_cib_entries *proposed;
+    const struct mu_cib_entries *base; /* Or null. */
+    struct mu_writers writers;
+    struct mu_map rows; /* See mu_writers_index(). */
+    bool had_promotable;
+    bool has_promotable;
+    MU_VEC(struct versions) kept;
+    struct mu_map kept_keys;
+    mu_preserve_findings findings;
+};
+
+static const char *
+entry_describe(struct mu_arena *arena, const struct mu_cib_entry *entry)
+{
+    const bool is_node = mu_doc_is(entry->holder, "node");
+    const char *holder = mu_doc_get(entry->holder, is_node ? "uname" : "id");
+
+    if (!holder) {
+        return mu_text_make(arena, "%s \"%s\"",
+                            mu_doc_is(entry->holder, "constraints") ? "constraint" : "property",
+                            entry->name);
+    }
+    return mu_text_make(arena, "attribute \"%s\" of %s \"%s\"", entry->name,
+                        is_node ? "node" : "resource", holder);
+}
+
+static const char *
+value_describe(struct mu_arena *arena, const struct mu_cib_entry *entry, const char *fallback)
+{
+    const char *value = entry ? mu_doc_get(entry->element, "value") : NULL;
+
+    if (!value || mu_names_is_secret(entry->name, strlen(entry->name))) {
+        return entry ? fallback : NULL;
+    }
+    return mu_text_make(arena, "\"%s\"", value);
+}
+
+static void
+finding_add(struct merge *merge, enum mu_preserve_outcome outcome, const struct versions *one)
+{
+    *mu_vec_add(merge->arena, &merge->findings) = (struct mu_preserve_finding){
+        .outcome = outcome,
+        .entry = entry_describe(merge->arena, one->entry),
+        .current = value_describe(merge->arena, one->current, "present"),
+        .proposed =
+            value_describe(merge->arena, one->proposed, one->current ? "different" : "present")};
+}
+
+static bool
+contains_promotable(const struct mu_doc_element *top)
+{
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        const char *value = mu_doc_get(one, "value");
+        bool is_on = false;
+
+        if (mu_doc_is(one, "master") || mu_doc_get(one, "promoted-max") ||
+            mu_doc_get(one, "masters") ||
+            (value && mu_text_equal_or_null(mu_doc_get(one, "name"), "promotable") &&
+             mu_text_parse_bool(value, &is_on) == 0 && is_on)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+may_affect_promotion(const struct merge *merge, const struct mu_cib_entry *entry)
+{
+    const struct mu_doc_element *resource;
+
+    if (!entry || !merge->has_promotable) {
+        return false;
+    }
+    resource = mu_cib_entry_find_resource(merge->proposed, mu_doc_get(entry->element, "rsc"));
+    while (resource && mu_cib_entry_is_resource(mu_doc_parent(resource))) {
+        resource = mu_doc_parent(resource);
+    }
+    return !resource || contains_promotable(resource);
+}
+
+/* Returns a resource of 'own' that its entry 'entry' needs and 'other' lacks, or null. */
+static const struct mu_doc_element *
+missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *own,
+                 const struct mu_cib_entries *other)
+{
+    static const char *const references[] = {"rsc", "with-rsc", "first", "then", "id"};
+
+    if (!entry) {
+        return NULL;
+    }
+    if (mu_cib_entry_is_resource(entry->holder)) {
+        return mu_cib_entry_find_holder(other, entry->holder) ? NULL : entry->holder;
+    }
+    for (const struct mu_doc_element *one = entry->element; one;
+         one = mu_doc_walk(one, entry->element)) {
+        for (size_t i = 0; i < sizeof(references) / sizeof(references[0]); i++) {
+            const char *id = mu_doc_get(one, references[i]);
+            const struct mu_doc_element *resource = mu_cib_entry_find_resource(own, id);
+
+            if (resource && !mu_cib_entry_find_resource(other, id)) {
+                return resource;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Returns true if a member of the deleted 'resource' stays, and loses a protection. */
+static bool
+is_orphaned(const struct merge *merge, const struct mu_cib_entry *entry,
+            const struct mu_doc_element *resource)
+{
+    const bool is_maintenance =
+        entry->kind == MU_CIB_ENTRY_OVERRIDE && entry->is_active && entry->holder == resource;
+
+    if (!is_maintenance && entry->kind != MU_CIB_ENTRY_RECORD) {
+        return false;
+    }
+    for (const struct mu_doc_element *one = resource; one; one = mu_doc_walk(one, resource)) {
+        if (mu_doc_is(one, "primitive") && mu_cib_entry_find_holder(merge->proposed, one)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A leftover such as target-role=Started would defeat what a file declares for the group. */
+static bool
+is_declared_above(const struct merge *merge, const struct mu_cib_entry *entry)
+{
+    const struct mu_doc_element *holder = mu_cib_entry_find_holder(merge->proposed, entry->holder);
+
+    while (holder && mu_cib_entry_is_resource(holder = mu_doc_parent(holder))) {
+        const uint64_t key = mu_cib_entry_key_in(merge->arena, entry, holder);
+        const struct mu_cib_entry *proposed = mu_cib_entry_find(merge->proposed, key);
+        const struct mu_cib_entry *current = mu_cib_entry_find(merge->current, key);
+
+        if (proposed && proposed->is_active && !(current && current->is_active) &&
+            !mu_map_find(&merge->kept_keys, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+keeps_override(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
+{
+    const bool is_role = one->entry->kind == MU_CIB_ENTRY_TARGET_ROLE;
+    const bool is_on = one->current && one->current->is_active;
+    const bool wants_on = one->proposed && one->proposed->is_active;
+
+    if (merge->input->scope >= (is_role ? MU_PRESERVE_TARGET_ROLES : MU_PRESERVE_OVERRIDES)) {
+        return false;
+    }
+    /* No saved file has a value that the entry never had, so that is a new declaration. */
+    if (wants_on ? !row->was_on : is_role && one->proposed && !row->was_off) {
+        return false;
+    }
+    if (!is_on && !one->proposed) {
+        return !is_declared_above(merge, one->entry);
+    }
+    if (is_on || wants_on || (is_role && one->current)) {
+        finding_add(merge, MU_PRESERVE_KEPT_OVERRIDE, one);
+    }
+    return true;
+}
+
+static bool
+keeps_unknown(struct merge *merge, const struct versions *one, bool is_new)
+{
+    if (!may_affect_promotion(merge, one->current) && !may_affect_promotion(merge, one->proposed)) {
+        return false;
+    }
+    if (!merge->input->keeps_unknown) {
+        finding_add(merge, is_new ? MU_PRESERVE_IMPORTED : MU_PRESERVE_UNKNOWN, one);
+    }
+    return merge->input->keeps_unknown;
+}
+
+/* Decides about an entry that the operator has not declared. */
+static bool
+keeps(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
+{
+    const struct mu_doc_element *deleted =
+        missing_resource(one->current, merge->current, merge->proposed);
+    const struct mu_cib_entry *base = merge->base ? mu_cib_entry_find(merge->base, row->key) : NULL;
+    const bool is_named =
+        merge->input->scope == MU_PRESERVE_NAMED && mu_cib_entry_is_equal(base, one->current);
+
+    if (deleted) {
+        if (!is_named && is_orphaned(merge, one->current, deleted)) {
+            finding_add(merge, MU_PRESERVE_ORPHANED, one);
+        }
+        return false;
+    }
+    if (!one->current && missing_resource(one->proposed, merge->proposed, merge->current)) {
+        return !is_named && mu_cib_entry_has_agent_name(one->entry) &&
+               keeps_unknown(merge, one, true);
+    }
+    if (mu_cib_entry_is_equal(one->current, one->proposed) ||
+        (merge->base && mu_cib_entry_is_equal(base, one->proposed))) {
+        return true;
+    }
+    if (is_named) {
+        return false;
+    }
+    if (row->writer == MU_WRITER_OVERRIDE) {
+        return keeps_override(merge, one, row);
+    }
+    if (row->writer == MU_WRITER_UNKNOWN) {
+        return keeps_unknown(merge, one, !one->current && !merge->had_promotable);
+    }
+    finding_add(merge, MU_PRESERVE_KEPT_AGENT, one);
+    return true;
+}
+
+static void
+entries_decide(struct merge *merge, const struct mu_cib_entries *side)
+{
+    for (size_t i = 0; i < side->list.count; i++) {
+        const struct mu_cib_entry *entry = side->list.items[i];
+        const struct versions one = {mu_cib_entry_find(merge->current, entry->key),
+                                     mu_cib_entry_find(merge->proposed, entry->key), entry};
+        const uint32_t position = mu_map_find(&merge->rows, entry->key);
+        /* Such a value came from a file, but an agent relies on it. */
+        const struct mu_writers_row by_name = {.key = entry->key, .writer = MU_WRITER_UNKNOWN};
+
+        if ((!one.proposed || one.proposed == entry) &&
+            (position > 0 || mu_cib_entry_has_agent_name(entry)) &&
+            keeps(merge, &one, position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
+            *mu_vec_add(merge->arena, &merge->kept) = one;
+            *mu_map_at(&merge->kept_keys, entry->key) = 1;
+        }
+    }
+}
+
+static void
+entries_copy(const struct merge *merge, struct mu_workspace *workspace)
+{
+    const struct mu_graft graft = {workspace, merge->proposed};
+
+    for (size_t i = 0; i < merge->kept.count; i++) {
+        mu_graft_remove(&graft, merge->kept.items[i].proposed);
+    }
+    /* Backwards, so that each copy finds its successor at once. */
+    for (size_t i = merge->current->list.count; i-- > 0;) {
+        const struct mu_cib_entry *entry = merge->current->list.items[i];
+
+        if (mu_map_find(&merge->kept_keys, entry->key)) {
+            mu_graft_add(&graft, entry);
+        }
+    }
+    if (mu_cib_entry_is_rest_equal(merge->current, mu_cib_entry_list(merge->arena, workspace->doc),
+                                   &merge->kept_keys, true)) {
+        workspace->configuration = mu_doc_make_copy(workspace->doc, merge->current->configuration);
+    }
+}
+
+mu_preserve_findings
+mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve)
+{
+    struct merge merge = {.arena = arena,
+                          .input = preserve,
+                          .current = mu_cib_entry_list(arena, preserve->current),
+                          .base = preserve->base ? mu_cib_entry_list(arena, preserve->base) : NULL};
+    struct mu_workspace workspace;
+    struct mu_report report;
+
+    mu_report_init(&report, arena);
+    if (mu_workspace_open(&workspace, arena, preserve->proposed, &report) == 0 &&
+        merge.current->configuration) {
+        merge.proposed = mu_cib_entry_list(arena, workspace.doc);
+        merge.writers =
+            preserve->writers.is_tracked ? preserve->writers : mu_writers_assume(merge.current);
+        merge.rows = mu_writers_index(arena, &merge.writers);
+        merge.had_promotable = contains_promotable(merge.current->configuration);
+        merge.has_promotable = contains_promotable(merge.proposed->configuration);
+        mu_map_init(&merge.kept_keys, arena);
+        entries_decide(&merge, merge.proposed);
+        entries_decide(&merge, merge.current);
+        if (merge.kept.count > 0 || merge.writers.count > 0) {
+            entries_copy(&merge, &workspace);
+            mu_workspace_save(&workspace, preserve->proposed);
+        }
+    }
+    mu_workspace_close(&workspace);
+    return merge.findings;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_CRM_PRESERVE_H
+#define MU_CRM_PRESERVE_H
+
+/* Carries agents' values and overrides over into a proposed configuration, so that the proposal
+ * changes only what the operator has declared. See muster-configure(8), WRITERS.
+ *
+ * Invariant: if the proposal differs from the current configuration only in preserved entries,
+ * it becomes the current configuration. */
+
+#include "model/writers.h"
+
+/* What the proposal may change besides declarations. Each scope includes those before it. */
+enum mu_preserve_scope {
+    MU_PRESERVE_DECLARATIONS,
+    MU_PRESERVE_TARGET_ROLES,
+    MU_PRESERVE_OVERRIDES,
+    MU_PRESERVE_NAMED, /* Every entry that is still as in the base: commands have named it. */
+};
+
+struct mu_preserve {
+    struct mu_doc *proposed; /* Changed in place. */
+    const struct mu_doc *current;
+    const struct mu_doc *base; /* The configuration that the proposal was made from; or null. */
+    struct mu_writers writers; /* Those of 'current'. */
+    enum mu_preserve_scope scope;
+    bool keeps_unknown; /* Preserve the entries that would be reported as unknown or imported. */
+};
+
+enum mu_preserve_outcome {
+    MU_PRESERVE_KEPT_AGENT,    /* The value of an agent is kept. */
+    MU_PRESERVE_KEPT_OVERRIDE, /* An override stays on, or stays off. */
+    MU_PRESERVE_UNKNOWN,       /* An entry changes that can affect a promotion; writer unknown. */
+    MU_PRESERVE_IMPORTED,      /* The first promotable clone comes with an agent's saved value. */
+    MU_PRESERVE_ORPHANED,      /* An entry is lost with its group or clone, whose members stay. */
+};
+
+struct mu_preserve_finding {
+    enum mu_preserve_outcome outcome;
+    const char *entry;    /* For messages: attribute "x" of node "y". */
+    const char *current;  /* The value, for messages; null if the entry is absent. */
+    const char *proposed; /* The same for the proposal. */
+};
+
+typedef MU_VEC(struct mu_preserve_finding) mu_preserve_findings;
+
+/* Changes 'preserve->proposed', and returns what the operator should know, on 'arena'. */
+mu_preserve_findings mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve);
+
+#endif /* MU_CRM_PRESERVE_H */

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_MUSTER_DECLARE_H
+#define MU_TOOLS_MUSTER_DECLARE_H
+
+/* Limits a file, an editor's text, a draft or a revision to what the operator has declared.
+ *
+ * It runs crm/preserve.h with the cluster's writers and the command's options, and prints the
+ * findings. A CIB file that is no shadow copy of the cluster has no writers, and is replaced. */
+
+#include "crm/preserve.h"
+#include "tools/common/cib_edit.h"
+
+/* Call it after 'edit->doc' has been replaced. For 'base' and 'scope', see struct mu_preserve.
+ * Returns an exit code. */
+MU_NODISCARD int mu_declare_limit(struct mu_cib_edit *edit, const struct mu_doc *base,
+                                  enum mu_preserve_scope scope);
+
+/* Brings the overrides and agents' values in both versions of a draft up to date with
+ * 'edit->doc', so that a merge neither reverts them nor finds a conflict. Returns an exit code. */
+MU_NODISCARD int mu_declare_rebase(struct mu_cib_edit *edit, struct mu_doc *before,
+                                   struct mu_doc *after, bool is_forced);
+
+#endif /* MU_TOOLS_MUSTER_DECLARE_H */
