@@ -8,6 +8,7 @@
 
 #include "base/prng.h"
 #include "doc/doc_path.h"
+#include "doc/doc_pattern.h"
 
 static struct mu_arena arena;
 static struct mu_doc *doc;
@@ -148,6 +149,45 @@ START_TEST(sec_random_paths_do_no_harm)
 }
 END_TEST
 
+/* In parentheses, a path is no pattern, and libxml2 evaluates it. */
+START_TEST(patterns_find_what_libxml2_finds)
+{
+    static const char *const names[] = {"*", "*", "*", "cib", "primitive", "nvpair", "group", "or"};
+    static const char *const tests[] = {"@id",          "@id='a'",   "@id=\"c\"", "@id=''",
+                                        "@class = 'ocf'", "@name='k'", "@value='1'", "@uname"};
+    struct mu_prng prng;
+
+    mu_prng_init(&prng, 12);
+    for (unsigned i = 0; i < 3000; i++) {
+        struct mu_text_buffer path;
+        struct mu_doc_path own;
+        struct mu_doc_path oracle;
+
+        mu_text_buffer_init(&path, &arena);
+        for (unsigned step = 0; step <= i % 4; step++) {
+            uint64_t count = mu_prng_below(&prng, 2) ? 0 : mu_prng_below(&prng, 5);
+
+            mu_text_buffer_add(&path, "%s", mu_prng_below(&prng, 3) ? "//" : "/");
+            mu_text_buffer_add(&path, "%s", names[mu_prng_below(&prng, 8)]);
+            for (uint64_t k = 0; k < count; k++) {
+                const char *join = mu_prng_below(&prng, 2) ? " and " : " or ";
+
+                mu_text_buffer_add(&path, "%s%s%s", k == 0 ? "[" : join,
+                                   tests[mu_prng_below(&prng, 8)], k + 1 == count ? "]" : "");
+            }
+        }
+        ck_assert(mu_doc_pattern_parse(&arena, path.data, &(struct mu_doc_pattern){0}));
+        ck_assert_int_eq(mu_doc_path_find(doc, path.data, &arena, &own, NULL), 0);
+        ck_assert_int_eq(
+            mu_doc_path_find(doc, mu_text_make(&arena, "(%s)", path.data), &arena, &oracle, NULL),
+            0);
+        ck_assert_msg(own.count == oracle.count &&
+                          memcmp(own.items, oracle.items, own.count * sizeof(void *)) == 0,
+                      "%s", path.data);
+    }
+}
+END_TEST
+
 int
 main(void)
 {
@@ -160,6 +200,8 @@ main(void)
     tcase_add_test(tcase, paths_of_scripts_find_what_they_mean);
     tcase_add_test(tcase, what_is_not_understood_is_refused);
     tcase_add_test(tcase, sec_random_paths_do_no_harm);
+    tcase_add_test(tcase, patterns_find_what_libxml2_finds);
+    tcase_set_timeout(tcase, 120);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -333,6 +333,9 @@ request_authorize(const struct mu_authorize_client *client, struct mu_request *c
     if (!view) {
         return 0;
     }
+    if (change->resource) {
+        mu_acl_view_include(view, change->resource);
+    }
     if (!view->cib) {
         mu_errbuf_set(err, "cannot evaluate the access control lists at the "
                            "moment; try again later");

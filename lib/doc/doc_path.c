@@ -7,6 +7,7 @@
 #include <libxml/xpathInternals.h>
 #include <string.h>
 
+#include "doc/doc_pattern.h"
 #include "doc/doc_private.h"
 
 enum {
@@ -105,10 +106,9 @@ tree_get(struct mu_doc_path_finder *finder, struct mu_arena *arena)
     return finder->tree;
 }
 
-int
-mu_doc_path_finder_run(struct mu_doc_path_finder *finder, const char *path,
-                       struct mu_arena *arena, struct mu_doc_path *ret_found,
-                       struct mu_errbuf *err)
+static int
+xpath_run(struct mu_doc_path_finder *finder, const char *path, struct mu_arena *arena,
+          struct mu_doc_path *ret_found, struct mu_errbuf *err)
 {
     xmlDoc *tree = strlen(path) <= PATH_SIZE_MAX ? tree_get(finder, arena) : NULL;
     xmlXPathContext *context = tree ? xmlXPathNewContext(tree) : NULL;
@@ -142,6 +142,20 @@ mu_doc_path_finder_run(struct mu_doc_path_finder *finder, const char *path,
     xmlXPathFreeObject(object);
     xmlXPathFreeContext(context);
     return error;
+}
+
+int
+mu_doc_path_finder_run(struct mu_doc_path_finder *finder, const char *path,
+                       struct mu_arena *arena, struct mu_doc_path *ret_found,
+                       struct mu_errbuf *err)
+{
+    struct mu_doc_pattern pattern;
+
+    if (!mu_doc_pattern_supports(finder->doc) || !mu_doc_pattern_parse(arena, path, &pattern)) {
+        return xpath_run(finder, path, arena, ret_found, err);
+    }
+    *ret_found = mu_doc_pattern_find(arena, &pattern, finder->doc);
+    return 0;
 }
 
 void

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "doc/doc_path.h"
+#include "doc/doc_pattern.h"
 #include "model/names.h"
 #include "model/secret.h"
 
@@ -36,8 +37,15 @@ struct mu_acl {
     struct mu_map places; /* Rows, counted from 1. */
     struct row *rows;     /* In the order of the document. */
     uint32_t rows_count;
-    const char *unmatched; /* See mu_acl_unmatched(). */
+    struct mu_text_buffer unmatched; /* See mu_acl_unmatched(). */
+    struct mu_doc_path_finder finder;
 };
+
+struct permission {
+    const struct mu_doc_element *element;
+    const char *role;
+};
+typedef MU_VEC(struct permission) permission_vec;
 
 static const struct mu_doc_element *
 section_find(const struct mu_doc *cib, const char *name)
@@ -148,14 +156,12 @@ permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission,
     if (mark == MARK_NONE) {
         return;
     }
-    if (xpath && mu_doc_path_find(acl->doc, xpath, acl->arena, &found, &err) < 0 &&
+    if (xpath && mu_doc_path_finder_run(&acl->finder, xpath, acl->arena, &found, &err) < 0 &&
         mark == MARK_DENY) {
         mark_set(acl, mu_doc_root(acl->doc), mark, rule);
     }
     if (xpath && mark == MARK_WRITE && found.count == 0) {
-        acl->unmatched = acl->unmatched
-                             ? mu_text_make(acl->arena, "%s, %s", acl->unmatched, xpath)
-                             : mu_arena_strdup(acl->arena, xpath);
+        mu_text_buffer_add(&acl->unmatched, "%s%s", acl->unmatched.data ? ", " : "", xpath);
     }
     for (size_t i = 0; i < found.count; i++) {
         mark_set(acl, found.items[i], mark, rule);
@@ -168,7 +174,8 @@ permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission,
 }
 
 static void
-role_apply(struct mu_acl *acl, const struct mu_doc_element *acls, const char *id)
+role_add(struct mu_arena *arena, const struct mu_doc_element *acls, const char *id,
+         permission_vec *permissions)
 {
     const struct mu_doc_element *role = mu_doc_first_named(acls, "acl_role");
 
@@ -177,7 +184,7 @@ role_apply(struct mu_acl *acl, const struct mu_doc_element *acls, const char *id
 
         for (; one && mu_text_equal_or_null(mu_doc_get(role, "id"), id);
              one = mu_doc_next(one)) {
-            permission_apply(acl, one, id);
+            *mu_vec_add(arena, permissions) = (struct permission){one, id};
         }
     }
 }
@@ -267,30 +274,98 @@ rows_fill(struct mu_acl *acl)
     acl->rows_count = (uint32_t)rows.count;
 }
 
-const struct mu_acl *
-mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib,
-            const struct mu_doc *doc, const struct mu_acl_user *user)
+static permission_vec
+permissions_list(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
-    struct mu_acl *acl = mu_arena_new(arena, struct mu_acl, 1);
-    const struct mu_doc_element *acls = cib ? section_find(cib, "acls") : NULL;
-    const struct mu_doc_element *holder = acls ? mu_doc_first(acls) : NULL;
+    const struct mu_doc_element *holder = cib ? mu_acl_first(cib) : NULL;
+    permission_vec permissions = {0};
 
-    *acl = (struct mu_acl){.arena = arena, .doc = doc, .user = user};
-    rows_fill(acl);
-    if (!cib) {
-        mark_set(acl, mu_doc_root(doc), MARK_READ, NULL);
-    }
     for (; holder; holder = mu_doc_next(holder)) {
         const struct mu_doc_element *one = mu_doc_first(holder);
 
         for (; one && is_for(holder, user); one = mu_doc_next(one)) {
             if (mu_doc_is(one, "role") || mu_doc_is(one, "role_ref")) {
-                role_apply(acl, acls, mu_doc_get(one, "id"));
+                role_add(arena, mu_doc_parent(holder), mu_doc_get(one, "id"), &permissions);
             } else {
-                permission_apply(acl, one, user->name);
+                *mu_vec_add(arena, &permissions) = (struct permission){one, user->name};
             }
         }
     }
+    return permissions;
+}
+
+static bool
+step_list_named(const struct mu_doc_pattern_step *step, const char *types, struct mu_index *named)
+{
+    if (step->name && !mu_names_is_among(step->name, types)) {
+        return true;
+    }
+    for (size_t i = 0; i < step->tests.count; i++) {
+        const struct mu_doc_pattern_test *test = &step->tests.items[i];
+
+        if (!test->value || !mu_names_is_among(test->attribute, "id uname")) {
+            return false;
+        }
+        (void)mu_index_add(named, test->value, 0);
+    }
+    return true;
+}
+
+static bool
+permission_list_named(struct mu_arena *arena, const struct mu_doc_element *permission,
+                      const char *types, struct mu_index *named)
+{
+    const char *reference = either(permission, "reference", "ref");
+    const char *type = either(permission, "object-type", "tag");
+    const char *xpath = mu_doc_get(permission, "xpath");
+    struct mu_doc_pattern pattern;
+    bool is_complete;
+
+    if (!xpath) {
+        if (reference) {
+            (void)mu_index_add(named, reference, 0);
+        }
+        return !mu_doc_get(permission, "attribute") ||
+               (type && strcmp(type, "*") != 0 && !mu_names_is_among(type, types));
+    }
+    is_complete = mu_doc_pattern_parse(arena, xpath, &pattern);
+    for (size_t i = 0; is_complete && i < pattern.steps.count; i++) {
+        is_complete = step_list_named(&pattern.steps.items[i], types, named);
+    }
+    return is_complete;
+}
+
+bool
+mu_acl_list_named(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user,
+                  const char *types, struct mu_index *ret_named)
+{
+    const permission_vec permissions = permissions_list(arena, cib, user);
+    bool is_complete = true;
+
+    mu_index_init(ret_named, arena);
+    for (size_t i = 0; is_complete && i < permissions.count; i++) {
+        is_complete = permission_list_named(arena, permissions.items[i].element, types, ret_named);
+    }
+    return is_complete;
+}
+
+const struct mu_acl *
+mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib,
+            const struct mu_doc *doc, const struct mu_acl_user *user)
+{
+    struct mu_acl *acl = mu_arena_new(arena, struct mu_acl, 1);
+    const permission_vec permissions = permissions_list(arena, cib, user);
+
+    *acl = (struct mu_acl){.arena = arena, .doc = doc, .user = user, .finder.doc = doc};
+    mu_text_buffer_init(&acl->unmatched, arena);
+    rows_fill(acl);
+    if (!cib) {
+        mark_set(acl, mu_doc_root(doc), MARK_READ, NULL);
+    }
+    for (size_t i = 0; i < permissions.count; i++) {
+        permission_apply(acl, permissions.items[i].element, permissions.items[i].role);
+    }
+    mu_doc_path_finder_done(&acl->finder);
     for (uint32_t i = 1; i < acl->rows_count; i++) {
         struct row *row = &acl->rows[i];
 
@@ -332,7 +407,7 @@ mu_acl_get(const struct mu_acl *acl, const struct mu_doc_element *element,
 const char *
 mu_acl_unmatched(const struct mu_acl *acl)
 {
-    return acl->unmatched;
+    return acl->unmatched.data;
 }
 
 bool

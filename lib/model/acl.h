@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/errbuf.h"
+#include "base/index.h"
 #include "doc/doc.h"
 
 struct mu_acl_user {
@@ -53,6 +54,13 @@ bool mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user);
 const struct mu_acl *mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib,
                                  const struct mu_doc *doc,
                                  const struct mu_acl_user *user);
+
+/* Lists the values of "id" and "uname" by which the rules of 'user' select among elements of
+ * 'types', which are names separated by spaces. Returns false if a rule might depend on any other
+ * attribute of such an element, or on anything but an element and its ancestors. */
+bool mu_acl_list_named(struct mu_arena *arena, const struct mu_doc *cib,
+                       const struct mu_acl_user *user, const char *types,
+                       struct mu_index *ret_named);
 
 /* Returns what the user may do with an element of the document. '*ret_rule' (may be
  * null) says which permission decides; null when none does. */

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "model/names.h"
+#include "show/acl_status.h"
 #include "show/show.h"
 
 #define ARENA_SIZE_MAX ((size_t)1 << 30)
@@ -134,24 +135,68 @@ secrets_collect(struct mu_acl_view *view)
     }
 }
 
-/* The CIB as the state has it; no plan is made for it. */
+/* Returns false if the status cannot be read. */
+static bool
+status_add(struct mu_acl_view *view, const char *resource)
+{
+    const struct mu_status *status = mu_state_make_status(view->state, &view->arena);
+    struct mu_text_buffer text;
+    struct mu_doc *doc;
+
+    mu_text_buffer_init(&text, &view->arena);
+    mu_cib_status_write(
+        mu_acl_status_abridge(&view->arena, status, view->cib, &view->user, resource), 0, &text);
+    if (mu_doc_parse((struct mu_span){(const unsigned char *)text.data, text.length}, &doc, NULL) <
+        0) {
+        return false;
+    }
+    mu_doc_append(mu_doc_edit(view->cib, mu_doc_root(view->cib)),
+                  mu_doc_make_copy(view->cib, mu_doc_root(doc)));
+    mu_doc_free(doc);
+    return true;
+}
+
+/* The CIB as the state has it, without the status. */
 static struct mu_doc *
-cib_make(const struct mu_state *state, int64_t wall_ms, bool with_status,
-         struct mu_arena *arena)
+cib_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena *arena)
 {
     const struct mu_sight sight = {
         .state = state, .phase = MU_CORE_ACTIVE, .wall_ms = wall_ms};
-    json_t *answer = mu_show_cib(&sight, with_status, arena);
-    const json_t *xml = json_object_get(answer, "xml");
-    const struct mu_span span = {(const unsigned char *)json_string_value(xml),
-                                 json_string_length(xml)};
+    struct mu_span xml = {0};
     struct mu_doc *cib = NULL;
 
-    if (!span.data || mu_doc_parse(span, &cib, NULL) < 0) {
-        cib = NULL;
+    json_decref(mu_show_cib_apart(&sight, false, arena, &xml));
+    return xml.data && mu_doc_parse(xml, &cib, NULL) == 0 ? cib : NULL;
+}
+
+/* Evaluates the ACLs for 'view->cib', which has no status yet. */
+static void
+view_fill(struct mu_acl_view *view, const char *resource)
+{
+    view->is_made = view->cib && (view->is_reader || status_add(view, resource));
+    if (!view->is_made) {
+        /* Who cannot be judged sees nothing. */
+        mu_doc_free(view->cib);
+        view->cib = NULL;
+        view->is_blind = true;
+        view->is_open = view->is_writer = false;
+        return;
     }
-    json_decref(answer);
-    return cib;
+    view->acl = mu_acl_make(&view->arena, view->is_reader ? NULL : view->cib, view->cib,
+                            &view->user);
+    view->is_open = mu_acl_is_open(view->acl);
+    names_collect(view);
+    secrets_collect(view);
+}
+
+void
+mu_acl_view_include(struct mu_acl_view *view, const char *resource)
+{
+    if (view->cib && !view->is_reader) {
+        mu_doc_remove(mu_doc_edit(view->cib, mu_doc_first_named(mu_doc_root(view->cib), "status")));
+        view_fill(view, resource);
+        view->is_made = false; /* A cached view would grow with every call. */
+    }
 }
 
 struct mu_acl_view *
@@ -171,22 +216,12 @@ mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
     view->is_reader = is_reader;
     view->user = (struct mu_acl_user){mu_arena_strdup(&view->arena, user->name),
                                       mu_arena_strdup(&view->arena, user->groups)};
-    view->cib = cib_make(state, wall_ms, !is_reader, &view->arena);
-    if (!view->cib) {
-        /* Who cannot be judged sees nothing. */
-        view->is_asked = view->is_blind = true;
-        view->is_open = view->is_writer = false;
-        return view;
-    }
-    view->is_made = true;
-    view->is_asked = is_reader || mu_acl_is_asked(view->cib, &view->user);
+    view->cib = cib_make(state, wall_ms, &view->arena);
+    view->is_asked = is_reader || !view->cib || mu_acl_is_asked(view->cib, &view->user);
     if (!view->is_asked) {
+        view->is_made = true;
         return NULL;
     }
-    view->acl = mu_acl_make(&view->arena, is_reader ? NULL : view->cib, view->cib,
-                            &view->user);
-    view->is_open = mu_acl_is_open(view->acl);
-    names_collect(view);
-    secrets_collect(view);
+    view_fill(view, NULL);
     return view;
 }

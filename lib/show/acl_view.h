@@ -32,7 +32,7 @@ struct mu_acl_view {
     const struct mu_state *state;
     uint64_t position; /* Of a reader: of the configuration. */
     struct mu_acl_user user;
-    struct mu_doc *cib;          /* With its status. */
+    struct mu_doc *cib;          /* With its status, abridged by acl_status.h. */
     const struct mu_acl *acl;
     struct mu_index hidden;     /* Names of hidden things. */
     struct mu_index visible;    /* Names of what is visible. */
@@ -52,6 +52,9 @@ void mu_acl_view_done(struct mu_acl_view *view);
 struct mu_acl_view *
 mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
                  const struct mu_acl_user *user, bool is_reader, int64_t wall_ms);
+
+/* Adds the history of 'resource' on every node to 'view->cib'. */
+void mu_acl_view_include(struct mu_acl_view *view, const char *resource);
 
 /* Tells whether all of an answer or an event may be told. */
 bool mu_acl_view_is_clear(const struct mu_acl_view *view, const char *text,

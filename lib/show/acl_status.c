@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/acl_status.h"
+
+#include "base/index.h"
+#include "base/vec.h"
+
+struct abridger {
+    struct mu_arena *arena;
+    const char *resource;
+    struct mu_index ids; /* Positions in 'kept'. */
+    MU_VEC(struct mu_status_resource) kept; /* The last one for each id. */
+};
+
+static bool
+has_same_op_text(const struct mu_status_op *a, const struct mu_status_op *b)
+{
+    return mu_text_equal_or_null(a->id, b->id) && mu_text_equal_or_null(a->key.name, b->key.name) &&
+           mu_text_equal_or_null(a->exit_reason, b->exit_reason) &&
+           mu_text_equal_or_null(a->restart_params, b->restart_params) &&
+           mu_text_equal_or_null(a->private_params, b->private_params) &&
+           mu_text_equal_or_null(a->migrate_source, b->migrate_source) &&
+           mu_text_equal_or_null(a->migrate_target, b->migrate_target);
+}
+
+static bool
+has_same_text(const struct mu_status_resource *a, const struct mu_status_resource *b)
+{
+    bool is_same = a->ops_count == b->ops_count && mu_text_equal_or_null(a->type, b->type) &&
+                   mu_text_equal_or_null(a->class_name, b->class_name) &&
+                   mu_text_equal_or_null(a->provider, b->provider) &&
+                   mu_text_equal_or_null(a->container, b->container);
+
+    for (uint32_t i = 0; is_same && i < a->ops_count; i++) {
+        is_same = has_same_op_text(&a->ops[i], &b->ops[i]);
+    }
+    return is_same;
+}
+
+/* Returns false if an equivalent history has been kept. */
+static bool
+history_remember(struct abridger *abridger, const struct mu_status_resource *history)
+{
+    uint32_t at = mu_index_find(&abridger->ids, history->id);
+
+    if (at >= abridger->kept.count) {
+        (void)mu_index_add(&abridger->ids, history->id, (uint32_t)abridger->kept.count);
+        *mu_vec_add(abridger->arena, &abridger->kept) = *history;
+    } else if (has_same_text(&abridger->kept.items[at], history)) {
+        return false;
+    } else {
+        abridger->kept.items[at] = *history;
+    }
+    return true;
+}
+
+static void
+node_abridge(struct abridger *abridger, struct mu_status_node *node)
+{
+    MU_VEC(struct mu_status_resource) histories = {0};
+
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        /* Without any history, the node would lose its <lrm>. */
+        if (history_remember(abridger, &node->resources[i]) ||
+            mu_text_equal_or_null(node->resources[i].id, abridger->resource) ||
+            (histories.count == 0 && i + 1 == node->resources_count)) {
+            *mu_vec_add(abridger->arena, &histories) = node->resources[i];
+        }
+    }
+    node->resources = histories.items;
+    node->resources_count = (uint32_t)histories.count;
+}
+
+const struct mu_status *
+mu_acl_status_abridge(struct mu_arena *arena, const struct mu_status *status,
+                      const struct mu_doc *cib, const struct mu_acl_user *user,
+                      const char *resource)
+{
+    struct abridger abridger = {.arena = arena, .resource = resource};
+    struct mu_status *result = mu_arena_copy(arena, status, sizeof(*status));
+    struct mu_index named;
+
+    if (!mu_acl_list_named(arena, cib, user, "node_state lrm lrm_resources lrm_resource lrm_rsc_op",
+                           &named)) {
+        return status;
+    }
+    mu_index_init(&abridger.ids, arena);
+    result->nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
+    for (uint32_t i = 0; i < result->nodes_count; i++) {
+        struct mu_status_node *node = &result->nodes[i];
+
+        if (node->is_seen && mu_index_find(&named, node->id) == MU_INDEX_NONE &&
+            mu_index_find(&named, node->name) == MU_INDEX_NONE) {
+            node_abridge(&abridger, node);
+        }
+    }
+    return result;
+}
