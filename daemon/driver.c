@@ -502,6 +502,15 @@ api_notify(void *context, uint64_t client, const char *json, size_t size)
     }
 }
 
+/* A client on a remote node is left to its own timeout. */
+static void
+api_disconnect(void *context, uint64_t client, const char *cause)
+{
+    const struct mu_driver *driver = context;
+
+    mu_ipc_disconnect(driver->ipc, client, cause);
+}
+
 static uint64_t
 api_job(void *context, uint64_t client, const struct mu_job_entry *entry)
 {
@@ -626,12 +635,12 @@ api_observe(void *context, const struct mu_sight *sight)
     mu_recording_observe(driver->recording, sight);
 }
 
-static int
-api_replay(void *context, uint64_t client, const struct mu_recorded_query *query)
+static char *
+api_replay(void *context, const struct mu_recorded_query *query)
 {
     const struct mu_driver *driver = context;
 
-    return mu_past_queries_start(driver->past_queries, client, query);
+    return mu_past_query_answer(driver->config.settings->state_folder, query);
 }
 
 static void
@@ -755,8 +764,6 @@ recording_start(struct mu_driver *driver)
 
     driver->recording = mu_recording_new(&(struct mu_recording_config){
         config->loop, driver->core, config->settings, mu_api_recorded_poll, driver->api});
-    driver->past_queries = mu_past_queries_new(&(struct mu_past_queries_config){
-        config->loop, config->settings->state_folder, mu_api_recorded_deliver, driver->api});
 }
 
 static void
@@ -771,6 +778,8 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     const struct mu_ipc_handler handler = {driver, on_request, on_client_gone};
     const struct mu_api_host host = {
         .context = driver,
+        .loop = driver->config.loop,
+        .disconnect = api_disconnect,
         .respond = api_respond,
         .notify = api_notify,
         .submit = api_submit,
@@ -1157,7 +1166,6 @@ mu_driver_free(struct mu_driver *driver)
     mu_ipc_free(driver->ipc);
     mu_api_free(driver->api);
     mu_event_log_close(driver->journal);
-    mu_past_queries_free(driver->past_queries);
     mu_resilience_free(driver->outlook);
     mu_balancer_free(driver->balancer);
     mu_updater_free(driver->updater);

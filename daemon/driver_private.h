@@ -30,7 +30,6 @@ struct mu_driver {
     struct mu_transport *transport;
     struct mu_event_log *journal;
     struct mu_recording *recording;
-    struct mu_past_queries *past_queries;
     struct mu_resilience *outlook;
     struct mu_balancer *balancer;
     struct mu_updater *updater;

@@ -7,14 +7,17 @@
 
 #include "api/node_query.h"
 #include "api/request.h"
+#include "api/request_cost.h"
 #include "api/schedule_change.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
+#include "daemon/api/request_queue.h"
 #include "sys/zone.h"
 
 enum { WAITERS_COUNT_MAX = 1024 };
+enum { REVISIONS_UNREAD_MAX = 8 }; /* A status reads them for the origins of overrides. */
 #define ARENA_SIZE_MAX ((size_t)1 << 32)
 
 struct mu_api *
@@ -34,6 +37,7 @@ mu_api_new(const struct mu_api_host *host)
         free(api);
         return NULL;
     }
+    api->workers = mu_api_worker_new(api);
     mu_arena_init(&api->arena, ARENA_SIZE_MAX);
     mu_arena_init(&api->scratch, ARENA_SIZE_MAX);
     mu_arena_init(&api->loads_arena, ARENA_SIZE_MAX);
@@ -52,8 +56,8 @@ mu_api_free(struct mu_api *api)
     mu_load_series_done(&api->load_series);
     mu_api_access_free(api->access);
     json_decref(api->alert_test.results);
-    mu_api_cache_done(&api->status_cache);
-    mu_api_cache_done(&api->cib_cache);
+    mu_api_worker_free(api->workers);
+    mu_api_cache_done(api);
     mu_arena_done(&api->arena);
     mu_arena_done(&api->scratch);
     mu_arena_done(&api->loads_arena);
@@ -64,6 +68,24 @@ mu_api_free(struct mu_api *api)
     free(api);
 }
 
+static void
+change_submit(struct mu_api *api, const struct mu_api_task *task)
+{
+    const struct mu_request change = mu_request_queue_unpack(
+        task->data, (struct mu_span){(const unsigned char *)task->text, task->text_size});
+    uint64_t number = api->host.submit(api->host.context, &change);
+
+    if (number == 0 || !mu_api_wait(api, task->client, number)) {
+        mu_api_respond_error(api, task->client, -EAGAIN,
+                             "too many changes are pending; try again later");
+        return;
+    }
+    if (change.type == MU_REQUEST_NODE_QUERY) {
+        api->surveyors[api->next_surveyor++ % MU_API_NODE_QUERIES_COUNT] =
+            (struct mu_api_node_query){.client = task->client, .request = number};
+    }
+}
+
 /* Requests that change something go through the core of this node into the
  * order that all nodes share; the answer comes when they are applied. */
 static void
@@ -72,7 +94,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     struct mu_request wish = {.client = call->client};
     struct mu_errbuf err = {.text = ""};
     struct mu_authorize_client client;
-    uint64_t number;
+    struct mu_span packed;
     int rc = mu_request_read(call->request, call->credentials->user, &wish,
                              &api->scratch, &err);
 
@@ -97,33 +119,29 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;
     }
+    rc = mu_request_cost_screen(mu_api_state(api), call->request, &wish, &api->scratch, &err);
+    if (rc < 0) {
+        mu_api_respond_error(api, call->client, rc, err.text); /* It can name hidden objects. */
+        return;
+    }
     if (wish.type == MU_REQUEST_CONFIG) {
         wish.objects_count =
             mu_show_changes_count(mu_api_state(api), wish.xml, &api->scratch);
     }
-    number = api->host.submit(api->host.context, &wish);
-    if (number == 0 || !mu_api_wait(api, call->client, number)) {
-        mu_api_respond_error(api, call->client, -EAGAIN,
-                             "too many changes are pending; try again later");
-        return;
-    }
-    if (wish.type == MU_REQUEST_NODE_QUERY) {
-        api->surveyors[api->next_surveyor++ % MU_API_NODE_QUERIES_COUNT] =
-            (struct mu_api_node_query){.client = call->client, .request = number};
-    }
+    packed = mu_request_queue_pack(&api->scratch, &wish);
+    mu_api_worker_apply(api,
+                        &(struct mu_api_task){change_submit, call->client, packed.data, packed.size,
+                                              (const char *)wish.xml.data, wish.xml.size});
 }
 
 static int
 admit(struct mu_api *api, const struct mu_api_call *call,
       const struct mu_request_kind *kind, struct mu_errbuf *err)
 {
-    struct mu_authorize_client client;
+    const struct mu_authorize_client client =
+        kind->is_open ? (struct mu_authorize_client){.who = call->credentials}
+                      : mu_api_access_client(api, call->credentials);
 
-    if (!mu_api_access_remember(api->access, call->client, call->credentials)) {
-        mu_errbuf_set(err, "out of memory");
-        return -ENOMEM;
-    }
-    client = mu_api_access_client(api, call->credentials);
     return mu_authorize_request(&client, kind, call->request, err);
 }
 
@@ -178,23 +196,67 @@ answer_request(struct mu_api *api, const struct mu_api_call *call)
     (handler ? handler : answer_wish)(api, call);
 }
 
+static void
+request_run(struct mu_api *api, const struct mu_api_task *task)
+{
+    json_t *request = json_loadb(task->text, task->text_size, JSON_REJECT_DUPLICATES, NULL);
+    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+
+    if (!json_is_object(request)) {
+        mu_api_access_refuse(api, task->client, -EBADMSG,
+                             "invalid request: expected a JSON object; run "
+                             "\"muster version\" to check that the client and "
+                             "musterd have the same version");
+    } else {
+        answer_request(api, &(struct mu_api_call){task->client, who, request});
+    }
+    json_decref(request);
+}
+
+/* Returns false, without a response, if the request is too expensive for the event loop. */
+static bool
+answer_cheaply(struct mu_api *api, const struct mu_api_call *call)
+{
+    const struct mu_state *state = mu_api_state(api);
+    const struct mu_request_kind *kind = NULL;
+
+    if (mu_request_kind_find(call->request, &kind, &(struct mu_errbuf){.text = ""}) == 0) {
+        bool is_cheap = mu_request_cost_is_cheap(state, kind, call->request);
+
+        if (is_cheap && strcmp(kind->name, "status") == 0) {
+            mu_api_sight_refresh(api); /* A worker's verdict would be lost with the worker. */
+            is_cheap = !state || state->config_index - api->origins.index <= REVISIONS_UNREAD_MAX;
+        }
+        if (mu_api_cache_respond(api, call, kind)) {
+            return true;
+        }
+        if (!is_cheap ||
+            !(kind->is_open || mu_request_cost_is_view_cheap(state, call->credentials))) {
+            return false;
+        }
+    }
+    answer_request(api, call);
+    return true;
+}
+
 void
 mu_api_request(struct mu_api *api, uint64_t client,
                const struct mu_api_credentials *credentials, const char *json,
                size_t size)
 {
-    json_error_t error;
-    json_t *request = json_loadb(json, size, JSON_REJECT_DUPLICATES, &error);
+    const struct mu_api_task task = {request_run, client, NULL, 0, json, size};
+    bool is_small = size <= MU_REQUEST_COST_TEXT_SIZE_MAX;
+    json_t *request = is_small ? json_loadb(json, size, JSON_REJECT_DUPLICATES, NULL) : NULL;
 
     mu_assert(credentials);
     mu_arena_reset(&api->scratch);
-    if (!json_is_object(request)) {
-        mu_api_respond_error(api, client, -EBADMSG,
-                             "invalid request: expected a JSON object; run "
-                             "\"muster version\" to check that the client and "
-                             "musterd have the same version");
-    } else {
-        answer_request(api, &(struct mu_api_call){client, credentials, request});
+    if (!mu_api_access_remember(api->access, client, credentials)) {
+        mu_api_access_refuse(api, client, -ENOMEM, "out of memory");
+    } else if (!mu_api_worker_is_available(api) || (is_small && !json_is_object(request))) {
+        request_run(api, &task);
+    } else if (!is_small ||
+               !answer_cheaply(api, &(struct mu_api_call){client, credentials, request})) {
+        mu_api_worker_add(api, &task, api->job_search ? MU_API_WORK_RESUMED : MU_API_WORK_REQUEST);
     }
     json_decref(request);
 }
@@ -209,6 +271,7 @@ waiter_remove(struct mu_api *api, uint32_t index)
 void
 mu_api_client_gone(struct mu_api *api, uint64_t client)
 {
+    mu_api_worker_cancel(api, client);
     mu_api_access_forget(api->access, client);
     mu_api_job_client_gone(api, client);
     for (uint32_t i = api->waiters_count; i > 0; i--) {
@@ -412,6 +475,7 @@ mu_api_changed(struct mu_api *api)
     json_t *notes = mu_notes_update(api->history, sight);
     json_t *failovers = mu_notes_take_ended(api->history);
 
+    mu_api_cache_done(api);
     mu_api_recorded_observe(api);
     mu_counts_add_notes(&api->counts, notes);
     mu_counts_add_failovers(&api->counts, failovers);
@@ -429,7 +493,7 @@ mu_api_changed(struct mu_api *api)
             uint64_t client = api->waiters[i - 1].client;
 
             waiter_remove(api, i - 1);
-            mu_api_respond(api, client, json_pack("{s:b}", "idle", 1));
+            mu_api_access_tell(api, client, json_pack("{s:b}", "idle", 1));
         }
     }
 }

@@ -26,11 +26,18 @@
 #include "node/event.h"
 
 struct mu_job_search;
+struct mu_loop;
 struct mu_recorded_query;
 
 /* What the api may ask of the daemon around it. */
 struct mu_api_host {
     void *context; /* First argument of the functions below. */
+
+    /* For the workers. Null: all work is done at once. */
+    struct mu_loop *loop;
+
+    /* Closes the connection to 'client'; 'cause' is a constant. Required with 'loop'. */
+    void (*disconnect)(void *context, uint64_t client, const char *cause);
 
     /* Queues a response to 'client'; 'json' is copied. */
     void (*respond)(void *context, uint64_t client, const char *json,
@@ -91,9 +98,8 @@ struct mu_api_host {
     /* Gets what the status is made of, whenever that might have changed. May be left out. */
     void (*observe)(void *context, const struct mu_sight *sight);
 
-    /* Starts a replay; mu_api_recorded_deliver() brings the response. Returns 0 or a negative
-     * errno. May be left out. */
-    int (*replay)(void *context, uint64_t client, const struct mu_recorded_query *query);
+    /* Returns the response to 'query' on the heap, or null. May be left out. */
+    char *(*replay)(void *context, const struct mu_recorded_query *query);
 
     /* Keeps a line for mu_api_recall() of the next daemon; copied. May be left
      * out. */
@@ -149,9 +155,6 @@ void mu_api_record_load(struct mu_api *api);
 
 /* Calls the host's observe(), for what changes without an event. */
 void mu_api_recorded_poll(void *context);
-
-/* A replay has finished. */
-void mu_api_recorded_deliver(void *api, uint64_t client, const char *response, size_t size);
 
 /* Counts finished jobs for the metrics. */
 void mu_api_count_jobs(struct mu_api *api, const struct mu_job_finish *first);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/request_cost.h"
 #include "api/response.h"
 #include "daemon/api/api_private.h"
 #include "show/acl_view.h"
@@ -95,13 +96,16 @@ mu_api_access_client(struct mu_api *api, const struct mu_api_credentials *who)
                                state ? api->host.wall_ms(api->host.context) : 0);
 }
 
-/* Returns null if the client is not restricted, or has sent no known request. */
-static struct mu_acl_view *
-limits_of(struct mu_api *api, uint64_t client)
+static void
+response_send(struct mu_api *api, const struct mu_api_task *task)
 {
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, client);
+    api->host.respond(api->host.context, task->client, task->text, task->text_size);
+}
 
-    return who ? mu_api_access_client(api, who).view : NULL;
+static void
+event_send(struct mu_api *api, const struct mu_api_task *task)
+{
+    api->host.notify(api->host.context, task->client, task->text, task->text_size);
 }
 
 /* Takes the reference. */
@@ -111,7 +115,8 @@ send_open(struct mu_api *api, uint64_t client, json_t *answer)
     char *json = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
 
     if (json) {
-        api->host.respond(api->host.context, client, json, strlen(json));
+        mu_api_worker_apply(
+            api, &(struct mu_api_task){response_send, client, NULL, 0, json, strlen(json)});
     } else {
         mu_api_access_respond(api, client, "{}", 2);
     }
@@ -132,40 +137,86 @@ mu_api_access_tell(struct mu_api *api, uint64_t client, json_t *result)
     send_open(api, client, mu_response_result(result));
 }
 
-void
-mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text,
-                      size_t size)
+enum output { OUTPUT_RESPONSE, OUTPUT_STATUS, OUTPUT_EVENT };
+
+static void
+output_filter(struct mu_api *api, struct mu_api_task task, enum output output)
 {
     static const char nothing[] =
         "{\"error\":{\"code\":-13,\"text\":\"permission denied: your roles do "
         "not allow you to read the response\"}}";
-    struct mu_acl_view *view = limits_of(api, client);
-    char *clean;
+    const struct mu_api_credentials *who = mu_api_access_find(api->access, task.client);
+    struct mu_acl_view *view = who ? mu_api_access_client(api, who).view : NULL;
+    char *clean = NULL;
 
-    if (!view || mu_acl_view_is_clear(view, text, size)) {
-        api->host.respond(api->host.context, client, text, size);
-        return;
+    if (view && !mu_acl_view_is_clear(view, task.text, task.text_size)) {
+        clean = mu_acl_view_cut(view, task.text, task.text_size, output == OUTPUT_EVENT);
+        if (!clean && output == OUTPUT_EVENT) {
+            return;
+        }
+        task.text = clean ? clean : nothing;
+        task.text_size = strlen(task.text);
     }
-    clean = mu_acl_view_cut(view, text, size, false);
-    api->host.respond(api->host.context, client, clean ? clean : nothing,
-                      clean ? strlen(clean) : sizeof(nothing) - 1);
+    if (view && output == OUTPUT_STATUS) {
+        mu_api_cache_keep(api, who, task.text);
+    }
+    task.function = output == OUTPUT_EVENT ? event_send : response_send;
+    mu_api_worker_apply(api, &task);
     free(clean);
+}
+
+static void
+response_filter(struct mu_api *api, const struct mu_api_task *task)
+{
+    output_filter(api, *task, OUTPUT_RESPONSE);
+}
+
+static void
+event_filter(struct mu_api *api, const struct mu_api_task *task)
+{
+    output_filter(api, *task, OUTPUT_EVENT);
+}
+
+static bool
+needs_worker(struct mu_api *api, const struct mu_api_task *task)
+{
+    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+    const struct mu_state *state = mu_api_state(api);
+
+    return who && mu_api_worker_is_available(api) &&
+           (mu_api_worker_has_output(api, task->client) ||
+            !mu_request_cost_is_view_cheap(state, who) ||
+            (task->text_size > MU_REQUEST_COST_TEXT_SIZE_MAX &&
+             mu_authorize_find_scope(state, who) != MU_AUTHORIZE_ALL));
+}
+
+static void
+output_add(struct mu_api *api, const struct mu_api_task *task)
+{
+    if (needs_worker(api, task)) {
+        mu_api_worker_add(api, task, MU_API_WORK_OUTPUT);
+    } else {
+        task->function(api, task);
+    }
+}
+
+void
+mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text,
+                      size_t size)
+{
+    output_add(api, &(struct mu_api_task){response_filter, client, NULL, 0, text, size});
+}
+
+void
+mu_api_access_respond_status(struct mu_api *api, uint64_t client, const char *text, size_t size)
+{
+    output_filter(api, (struct mu_api_task){.client = client, .text = text, .text_size = size},
+                  OUTPUT_STATUS);
 }
 
 void
 mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text,
                      size_t size)
 {
-    struct mu_acl_view *view = limits_of(api, client);
-    char *clean;
-
-    if (!view || mu_acl_view_is_clear(view, text, size)) {
-        api->host.notify(api->host.context, client, text, size);
-        return;
-    }
-    clean = mu_acl_view_cut(view, text, size, true);
-    if (clean) {
-        api->host.notify(api->host.context, client, clean, strlen(clean));
-    }
-    free(clean);
+    output_add(api, &(struct mu_api_task){event_filter, client, NULL, 0, text, size});
 }

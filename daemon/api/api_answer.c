@@ -38,9 +38,8 @@ answer_hello(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_version(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_respond(api, call->client,
-                   json_pack("{s:s, s:s}", "program", "musterd", "version",
-                             PACKAGE_VERSION));
+    mu_api_access_tell(api, call->client,
+                       json_pack("{s:s, s:s}", "program", "musterd", "version", PACKAGE_VERSION));
 }
 
 static void
@@ -57,30 +56,38 @@ answer_permissions(struct mu_api *api, const struct mu_api_call *call)
     mu_api_access_tell(api, call->client, mu_permissions_list(&client, &api->scratch));
 }
 
-/* The cached status names this node as the local one. */
-static void
-status_respond_remote(struct mu_api *api, const struct mu_api_call *call)
+/* The cached status names this node as the local one. Returns a text on the heap, or null. */
+static char *
+status_localize(const char *text, const char *node)
 {
-    size_t size = 0;
-    const char *text = mu_api_cache_status(api, &size);
-    json_t *answer = text ? json_loadb(text, size, 0, NULL) : NULL;
-    json_t *result = json_incref(json_object_get(answer, "result"));
+    json_t *answer = json_loads(text, 0, NULL);
+    char *result;
 
+    (void)json_object_set_new(json_object_get(json_object_get(answer, "result"), "cluster"),
+                              "local", json_string(node));
+    result = json_dumps(answer, JSON_COMPACT);
     json_decref(answer);
-    (void)json_object_set_new(json_object_get(result, "cluster"), "local",
-                              json_string(call->credentials->remote_node));
-    mu_api_respond(api, call->client, result);
+    return result;
 }
 
 static void
 answer_status(struct mu_api *api, const struct mu_api_call *call)
 {
+    char *localized = NULL;
+    const char *text;
+    size_t size;
+
     mu_api_sight_refresh(api);
-    if (call->credentials->remote_node[0]) {
-        status_respond_remote(api, call);
-    } else {
-        mu_api_respond_text(api, call->client, mu_api_cache_status);
+    text = mu_api_cache_status(api, &size);
+    if (text && call->credentials->remote_node[0]) {
+        text = localized = status_localize(text, call->credentials->remote_node);
     }
+    if (text) {
+        mu_api_access_respond_status(api, call->client, text, strlen(text));
+    } else {
+        mu_api_respond(api, call->client, NULL);
+    }
+    free(localized);
     mu_api_recorded_observe(api);
 }
 
@@ -164,7 +171,7 @@ answer_history(struct mu_api *api, const struct mu_api_call *call)
 
 /* What monitoring counts, and how many losses would cost a service. */
 static void
-answer_counts(struct mu_api *api, const struct mu_api_call *call)
+counts_send(struct mu_api *api, const struct mu_api_task *task)
 {
     json_t *counts = mu_counts_build(&api->counts);
     const struct mu_resilience_answer *outlook =
@@ -181,18 +188,25 @@ answer_counts(struct mu_api *api, const struct mu_api_call *call)
     if (ring) {
         (void)json_object_set_new(counts, "corosync", ring);
     }
-    mu_api_respond(api, call->client, counts);
+    mu_api_respond(api, task->client, counts);
 }
 
 static void
-answer_wait(struct mu_api *api, const struct mu_api_call *call)
+answer_counts(struct mu_api *api, const struct mu_api_call *call)
+{
+    mu_api_worker_apply(api,
+                        &(struct mu_api_task){.function = counts_send, .client = call->client});
+}
+
+static void
+idle_await(struct mu_api *api, const struct mu_api_task *task)
 {
     const struct mu_core *core = api->host.core(api->host.context);
 
     if (core && mu_core_is_at_rest(core)) {
-        mu_api_respond(api, call->client, json_pack("{s:b}", "idle", 1));
-    } else if (!mu_api_wait(api, call->client, 0)) {
-        mu_api_respond_error(api, call->client, -EAGAIN,
+        mu_api_access_tell(api, task->client, json_pack("{s:b}", "idle", 1));
+    } else if (!mu_api_wait(api, task->client, 0)) {
+        mu_api_respond_error(api, task->client, -EAGAIN,
                              "too many clients are waiting for "
                              "the cluster to become idle; try "
                              "again later");
@@ -200,15 +214,29 @@ answer_wait(struct mu_api *api, const struct mu_api_call *call)
 }
 
 static void
-answer_events(struct mu_api *api, const struct mu_api_call *call)
+answer_wait(struct mu_api *api, const struct mu_api_call *call)
 {
-    if (mu_api_subscribe(api, call->client)) {
-        mu_api_respond(api, call->client, json_pack("{s:b}", "subscribed", 1));
+    mu_api_worker_apply(api,
+                        &(struct mu_api_task){.function = idle_await, .client = call->client});
+}
+
+static void
+events_subscribe(struct mu_api *api, const struct mu_api_task *task)
+{
+    if (mu_api_subscribe(api, task->client)) {
+        mu_api_access_tell(api, task->client, json_pack("{s:b}", "subscribed", 1));
     } else {
-        mu_api_respond_error(api, call->client, -EAGAIN,
+        mu_api_respond_error(api, task->client, -EAGAIN,
                              "too many clients are subscribed to events; try "
                              "again later");
     }
+}
+
+static void
+answer_events(struct mu_api *api, const struct mu_api_call *call)
+{
+    mu_api_worker_apply(api,
+                        &(struct mu_api_task){.function = events_subscribe, .client = call->client});
 }
 
 static void
@@ -305,15 +333,23 @@ answer_state(struct mu_api *api, const struct mu_api_call *call)
 
 /* Programs run on this node alone: nothing of it concerns the others. */
 static void
+alert_test_start(struct mu_api *api, const struct mu_api_task *task)
+{
+    struct mu_errbuf err = {.text = ""};
+    int rc = mu_api_alerts_begin(api, task->client, task->text, &err);
+
+    if (rc < 0) {
+        mu_api_respond_error(api, task->client, rc, err.text);
+    }
+}
+
+static void
 answer_alert_test(struct mu_api *api, const struct mu_api_call *call)
 {
     const char *id = json_string_value(json_object_get(call->request, "alert"));
-    struct mu_errbuf err = {.text = ""};
-    int rc = mu_api_alerts_begin(api, call->client, id, &err);
 
-    if (rc < 0) {
-        mu_api_respond_error(api, call->client, rc, err.text);
-    }
+    mu_api_worker_apply(api, &(struct mu_api_task){alert_test_start, call->client, NULL, 0, id,
+                                                   id ? strlen(id) : 0});
 }
 
 /* ---- Dispatch --------------------------------------------------------------------- */

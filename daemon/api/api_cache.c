@@ -14,6 +14,7 @@
 #include "replica/job_trouble.h"
 
 enum { SECONDS_LENGTH = 10 }; /* Digits of the seconds since 1970. */
+enum { SHARED_SIZE_MAX = 8 << 20 }; /* The daemon copies no larger text from a worker. */
 
 /* What stands before the time. */
 static const char status_head[] = "{\"result\":{\"now\":\"";
@@ -31,101 +32,194 @@ is_good(const struct mu_api *api, const struct mu_api_cache *cache)
 {
     const struct mu_sight *sight = &api->sight;
 
-    return cache->text && !sight->trouble && api->has_plan &&
+    return cache->text && !sight->trouble && sight->state &&
+           cache->position == sight->state->position && sight->wall_ms >= cache->planned_ms &&
+           cache->is_quorate == sight->is_quorate &&
            sight->wall_ms < cache->expiry_ms && cache->is_deaf == sight->is_deaf &&
            cache->has_verdict == has_verdict(sight) &&
            cache->readings_version == sight->readings.version &&
-           cache->plans_count == api->plans_count &&
+           cache->changes_count == api->changes_count &&
            cache->phase == sight->phase &&
            cache->coordinator == sight->coordinator &&
            cache->is_idle == sight->is_idle && cache->time_at > 0 &&
            cache->size > cache->time_at + MU_TIME_SIZE;
 }
 
-/* Keeps 'text', which is on the heap and may be null. Null when there is none. */
+/* Returns the text with the present time in it; null if it is outdated. */
 static const char *
-fill(struct mu_api *api, struct mu_api_cache *cache, char *text, const char *head)
+reuse(struct mu_api *api, enum mu_api_cache_slot slot)
 {
-    const char *at;
+    struct mu_api_cache *cache = &api->caches[slot];
+    const struct mu_sight *sight = mu_api_sight_facts(api);
+    char now[MU_TIME_SIZE];
 
-    mu_api_cache_done(cache);
-    cache->text = text;
-    if (!cache->text) {
+    if (!is_good(api, cache)) {
         return NULL;
     }
-    at = strstr(cache->text, head);
-    cache->time_at = at ? (size_t)(at - cache->text) + strlen(head) : 0;
-    cache->size = strlen(cache->text);
-    cache->plans_count = api->plans_count;
-    cache->phase = api->sight.phase;
-    cache->coordinator = api->sight.coordinator;
-    cache->is_idle = api->sight.is_idle;
-    cache->is_deaf = api->sight.is_deaf;
-    cache->has_verdict = has_verdict(&api->sight);
-    cache->readings_version = api->sight.readings.version;
-    cache->expiry_ms = api->sight.state ? mu_job_trouble_list_schedules(
-                                              api->sight.state, api->sight.wall_ms, &api->scratch)
-                                              .next_change_ms
-                                        : INT64_MAX;
+    if (slot == MU_API_CACHE_CIB) {
+        mu_text_format(now, sizeof(now), "%0*" PRId64, SECONDS_LENGTH, sight->wall_ms / 1000);
+    } else {
+        mu_time_format(sight->wall_ms, now);
+    }
+    memcpy(cache->text + cache->time_at, now, strlen(now));
     return cache->text;
+}
+
+struct entry {
+    enum mu_api_cache_slot slot;
+    struct mu_api_cache cache;
+};
+
+static void
+entry_adopt(struct mu_api *api, const struct mu_api_task *task)
+{
+    const struct entry *entry = task->data;
+    struct mu_api_cache *cache = &api->caches[entry->slot];
+
+    if (entry->cache.changes_count == api->changes_count) {
+        free(cache->text);
+        *cache = entry->cache;
+        cache->text = strdup(task->text);
+    }
+}
+
+/* Takes the text of 'cache', which is on the heap and may be null. */
+static void
+store(struct mu_api *api, enum mu_api_cache_slot slot, struct mu_api_cache cache)
+{
+    const char *head = slot == MU_API_CACHE_CIB ? cib_head : status_head;
+    const char *at = cache.text ? strstr(cache.text, head) : NULL;
+
+    cache.time_at = at ? (size_t)(at - cache.text) + strlen(head) : 0;
+    cache.size = cache.text ? strlen(cache.text) : 0;
+    free(api->caches[slot].text);
+    api->caches[slot] = cache;
+    if (api->frozen_ms && at && cache.size <= SHARED_SIZE_MAX) {
+        mu_api_worker_apply(api, &(struct mu_api_task){entry_adopt, 0, &(struct entry){slot, cache},
+                                                       sizeof(struct entry), cache.text,
+                                                       cache.size});
+    }
+}
+
+/* Keeps 'text', which was made of the present sight. Without a plan it is used only once. */
+static void
+fill(struct mu_api *api, enum mu_api_cache_slot slot, char *text)
+{
+    const struct mu_sight *sight = &api->sight;
+    struct mu_api_cache cache = {.text = text,
+                                 .changes_count = api->changes_count,
+                                 .is_quorate = sight->is_quorate,
+                                 .phase = sight->phase,
+                                 .coordinator = sight->coordinator,
+                                 .is_idle = sight->is_idle,
+                                 .is_deaf = sight->is_deaf,
+                                 .has_verdict = has_verdict(sight),
+                                 .readings_version = sight->readings.version};
+
+    if (api->has_plan && !sight->trouble) {
+        cache.position = sight->state->position;
+        cache.planned_ms = sight->snapshot->now_ms;
+        cache.expiry_ms = mu_job_trouble_list_schedules(sight->state, sight->wall_ms, &api->scratch)
+                              .next_change_ms;
+        if (sight->plan->next_change_ms < cache.expiry_ms) {
+            cache.expiry_ms = sight->plan->next_change_ms;
+        }
+    }
+    store(api, slot, cache);
 }
 
 const char *
 mu_api_cache_status(struct mu_api *api, size_t *ret_size)
 {
-    const struct mu_sight *sight = mu_api_sight_look(api);
-    struct mu_api_cache *cache = &api->status_cache;
-
-    if (is_good(api, cache)) {
-        char now[MU_TIME_SIZE];
-
-        mu_time_format(sight->wall_ms, now);
-        memcpy(cache->text + cache->time_at, now, strlen(now));
-    } else {
-        json_t *result;
+    if (!reuse(api, MU_API_CACHE_STATUS)) {
+        const struct mu_sight *sight = mu_api_sight_look(api);
         json_t *answer;
 
         mu_api_override_look(api);
-        result = mu_show_status(sight, &api->scratch);
-        answer = result ? json_pack("{s:o}", "result", result) : NULL;
-        if (!fill(api, cache, answer ? json_dumps(answer, JSON_COMPACT) : NULL,
-                  status_head)) {
-            json_decref(answer);
-            return NULL;
-        }
+        answer = mu_response_result(mu_show_status(sight, &api->scratch));
+        fill(api, MU_API_CACHE_STATUS, answer ? json_dumps(answer, JSON_COMPACT) : NULL);
         json_decref(answer);
     }
-    *ret_size = cache->size;
-    return cache->text;
+    *ret_size = api->caches[MU_API_CACHE_STATUS].size;
+    return api->caches[MU_API_CACHE_STATUS].text;
 }
 
 const char *
 mu_api_cache_cib(struct mu_api *api, size_t *ret_size)
 {
-    const struct mu_sight *sight = mu_api_sight_look(api);
-    struct mu_api_cache *cache = &api->cib_cache;
-
-    if (is_good(api, cache)) {
-        char now[MU_TIME_SIZE];
-
-        mu_text_format(now, sizeof(now), "%010" PRId64, sight->wall_ms / 1000);
-        memcpy(cache->text + cache->time_at, now, SECONDS_LENGTH);
-    } else {
+    if (!reuse(api, MU_API_CACHE_CIB)) {
         struct mu_span xml = {0};
-        json_t *rest = mu_show_cib_apart(sight, true, &api->scratch, &xml);
-        size_t size;
+        json_t *rest = mu_show_cib_apart(mu_api_sight_look(api), true, &api->scratch, &xml);
 
-        if (!fill(api, cache, mu_response_with_xml(xml, rest, &size), cib_head)) {
-            return NULL;
-        }
+        fill(api, MU_API_CACHE_CIB, mu_response_with_xml(xml, rest, ret_size));
     }
-    *ret_size = cache->size;
-    return cache->text;
+    *ret_size = api->caches[MU_API_CACHE_CIB].size;
+    return api->caches[MU_API_CACHE_CIB].text;
+}
+
+/* Returns the slot of 'reader', or else the oldest one. */
+static enum mu_api_cache_slot
+slot_find(const struct mu_api *api, struct mu_digest reader)
+{
+    enum mu_api_cache_slot oldest = MU_API_CACHE_FILTERED;
+
+    for (enum mu_api_cache_slot slot = oldest; slot < MU_API_CACHES_COUNT; slot++) {
+        if (mu_digest_is_equal(api->caches[slot].reader, reader)) {
+            return slot;
+        }
+        oldest = api->caches[slot].planned_ms < api->caches[oldest].planned_ms ? slot : oldest;
+    }
+    return oldest;
 }
 
 void
-mu_api_cache_done(struct mu_api_cache *cache)
+mu_api_cache_keep(struct mu_api *api, const struct mu_api_credentials *who, const char *text)
 {
-    free(cache->text);
-    cache->text = NULL;
+    struct mu_api_cache cache = api->caches[MU_API_CACHE_STATUS];
+
+    cache.reader = mu_credentials_digest(&api->scratch, who);
+    cache.text = strdup(text);
+    store(api, slot_find(api, cache.reader), cache);
+}
+
+bool
+mu_api_cache_respond(struct mu_api *api, const struct mu_api_call *call,
+                     const struct mu_request_kind *kind)
+{
+    const struct mu_api_credentials *who = call->credentials;
+    bool is_status = strcmp(kind->name, "status") == 0;
+    enum mu_api_cache_slot slot = is_status ? MU_API_CACHE_STATUS : MU_API_CACHE_CIB;
+    struct mu_errbuf err;
+
+    if ((!is_status && strcmp(kind->name, "cib") != 0) ||
+        json_is_false(json_object_get(call->request, "status")) ||
+        mu_request_kind_check(kind, call->request, &err) < 0) {
+        return false;
+    }
+    /* A filtered entry proves that these credentials were authorized in this state. */
+    if (who->remote_node[0] || !who->may_change ||
+        mu_authorize_find_scope(mu_api_state(api), who) != MU_AUTHORIZE_ALL) {
+        struct mu_digest reader = mu_credentials_digest(&api->scratch, who);
+
+        slot = slot_find(api, reader);
+        if (!is_status || !mu_digest_is_equal(api->caches[slot].reader, reader)) {
+            return false;
+        }
+    }
+    if (!reuse(api, slot)) {
+        return false;
+    }
+    api->host.respond(api->host.context, call->client, api->caches[slot].text,
+                      api->caches[slot].size);
+    mu_api_recorded_observe(api);
+    return true;
+}
+
+void
+mu_api_cache_done(struct mu_api *api)
+{
+    for (size_t i = 0; i < MU_API_CACHES_COUNT; i++) {
+        free(api->caches[i].text);
+        api->caches[i].text = NULL;
+    }
 }

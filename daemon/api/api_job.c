@@ -47,16 +47,31 @@ is_admitted(struct mu_api *api, const struct mu_api_call *call)
 }
 
 static void
-submit(struct mu_api *api, const struct mu_api_call *call,
-       const struct mu_job_entry *entry)
+entry_submit(struct mu_api *api, const struct mu_api_task *task)
 {
-    uint64_t number = api->host.job(api->host.context, call->client, entry);
+    struct mu_job_entry entry = {.text = ""};
+    struct mu_reader reader;
+    uint64_t number;
 
-    if (number == 0 || !mu_api_wait(api, call->client, number)) {
-        mu_api_job_refuse_busy(api, call);
+    mu_reader_init(&reader, (struct mu_span){task->data, task->data_size});
+    mu_job_entry_visit(&(struct mu_archive){.reader = &reader, .arena = &api->scratch}, &entry);
+    number = api->host.job(api->host.context, task->client, &entry);
+    if (number == 0 || !mu_api_wait(api, task->client, number)) {
+        mu_api_job_refuse_busy(api, task->client);
         return;
     }
-    api->waiters[api->waiters_count - 1].is_job = entry->type != MU_JOB_ENTRY_UPDATE;
+    api->waiters[api->waiters_count - 1].is_job = entry.type != MU_JOB_ENTRY_UPDATE;
+}
+
+static void
+submit(struct mu_api *api, const struct mu_api_call *call, struct mu_job_entry *entry)
+{
+    struct mu_writer writer;
+
+    mu_writer_init(&writer, &api->scratch);
+    mu_job_entry_visit(&(struct mu_archive){.writer = &writer}, entry);
+    mu_api_worker_apply(
+        api, &(struct mu_api_task){entry_submit, call->client, writer.data, writer.size, NULL, 0});
 }
 
 /* Returns whether job 'id' is missing, or hidden and not the client's own. The cluster
@@ -259,11 +274,29 @@ answer_wait(struct mu_api *api, const struct mu_api_call *call)
     return found.outcome != NULL;
 }
 
+static void
+waiter_add(struct mu_api *api, const struct mu_api_task *task)
+{
+    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+
+    /* Remote nodes leave half of the places to local clients. */
+    for (size_t i = who->remote_node[0] ? MU_API_JOB_WAITERS_COUNT / 2 : 0;
+         i < MU_API_JOB_WAITERS_COUNT; i++) {
+        if (api->job_waiters[i].client == 0) {
+            api->job_waiters[i] = *(const struct mu_api_job_waiter *)task->data;
+            return;
+        }
+    }
+    mu_api_access_refuse(api, task->client, -EBUSY,
+                         "too many clients are waiting for jobs; repeat the request later");
+}
+
 void
 mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
 {
     json_int_t id = json_integer_value(json_object_get(call->request, "id"));
     const struct mu_state *state = mu_api_job_state(api, id);
+    struct mu_api_job_waiter waiter;
 
     if (!state) {
         refuse_not_ready(api, call);
@@ -272,32 +305,9 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
     if (answer_wait(api, call)) {
         return;
     }
-    /* Remote nodes leave half of the places to local clients. */
-    for (size_t i = call->credentials->remote_node[0] ? MU_API_JOB_WAITERS_COUNT / 2 : 0;
-         i < MU_API_JOB_WAITERS_COUNT; i++) {
-        if (api->job_waiters[i].client == 0) {
-            api->job_waiters[i] =
-                (struct mu_api_job_waiter){call->client, (uint64_t)id, state->config_index};
-            return;
-        }
-    }
-    mu_api_access_refuse(api, call->client, -EBUSY,
-                         "too many clients are waiting for jobs; repeat the request later");
-}
-
-/* Returns false, and refuses the request, if a waiting client may no longer send it. */
-static bool
-is_still_authorized(struct mu_api *api, const struct mu_api_call *call)
-{
-    static const struct mu_request_kind kind = {.name = "job-wait", .is_job = true};
-    const struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
-    struct mu_errbuf err = {.text = ""};
-    int rc = mu_authorize_request(&client, &kind, NULL, &err);
-
-    if (rc < 0) {
-        mu_api_access_refuse(api, call->client, rc, err.text);
-    }
-    return rc == 0;
+    waiter = (struct mu_api_job_waiter){call->client, (uint64_t)id, state->config_index};
+    mu_api_worker_apply(
+        api, &(struct mu_api_task){waiter_add, call->client, &waiter, sizeof(waiter), NULL, 0});
 }
 
 void
@@ -307,23 +317,20 @@ mu_api_job_changed(struct mu_api *api)
 
     for (size_t i = 0; state && i < MU_API_JOB_WAITERS_COUNT; i++) {
         struct mu_api_job_waiter *waiter = &api->job_waiters[i];
-        struct mu_api_call call = {.client = waiter->client};
-        const struct mu_job *job =
-            call.client ? mu_job_table_find(&state->jobs, waiter->job) : NULL;
+        uint64_t client = waiter->client;
+        const struct mu_job *job = client ? mu_job_table_find(&state->jobs, waiter->job) : NULL;
+        char request[MU_NAME_SIZE_MAX];
 
         /* Evaluating roles is expensive, and only a new configuration changes them. */
-        if (call.client == 0 || !mu_api_job_state(api, (json_int_t)waiter->job) ||
+        if (client == 0 || !mu_api_job_state(api, (json_int_t)waiter->job) ||
             (job && !job->ended_ms && waiter->config_index == state->config_index)) {
             continue;
         }
-        waiter->config_index = state->config_index;
-        call.credentials = mu_api_access_find(api->access, call.client);
-        call.request =
-            json_pack("{s:s, s:I}", "request", "job-wait", "id", (json_int_t)waiter->job);
-        if (!call.credentials || !is_still_authorized(api, &call) || answer_wait(api, &call)) {
-            waiter->client = 0;
-        }
-        json_decref(call.request);
+        waiter->client = 0;
+        mu_text_format(request, sizeof(request), "{\"request\":\"job-wait\",\"id\":%" PRIu64 "}",
+                       waiter->job);
+        mu_api_request(api, client, mu_api_access_find(api->access, client), request,
+                       strlen(request));
     }
 }
 

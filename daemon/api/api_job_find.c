@@ -38,10 +38,9 @@ mu_api_job_refuse_expired(struct mu_api *api, const struct mu_api_call *call, in
 }
 
 void
-mu_api_job_refuse_busy(struct mu_api *api, const struct mu_api_call *call)
+mu_api_job_refuse_busy(struct mu_api *api, uint64_t client)
 {
-    mu_api_access_refuse(api, call->client, -EAGAIN,
-                         "too many requests are pending; try again later");
+    mu_api_access_refuse(api, client, -EAGAIN, "too many requests are pending; try again later");
 }
 
 const struct mu_state *
@@ -78,6 +77,18 @@ mu_api_job_is_hidden(struct mu_api *api, const struct mu_api_call *call, const s
     return is_hidden;
 }
 
+static void
+search_start(struct mu_api *api, const struct mu_api_task *task)
+{
+    const struct mu_job_search search = {.query = *(const struct mu_job_results_query *)task->data,
+                                         .client = task->client,
+                                         .request = task->text};
+
+    if (!search.request || !api->host.job_search(api->host.context, &search)) {
+        mu_api_job_refuse_busy(api, task->client);
+    }
+}
+
 struct mu_job_search *
 mu_api_job_search(struct mu_api *api, const struct mu_api_call *call,
                   const struct mu_job_results_query *query)
@@ -94,10 +105,10 @@ mu_api_job_search(struct mu_api *api, const struct mu_api_call *call,
         search.arena = &api->scratch;
         return mu_arena_copy(&api->scratch, &search, sizeof(search));
     }
-    search.request = request = json_dumps(call->request, JSON_COMPACT);
-    if (!request || !api->host.job_search(api->host.context, &search)) {
-        mu_api_job_refuse_busy(api, call);
-    }
+    request = json_dumps(call->request, JSON_COMPACT);
+    mu_api_worker_apply(api,
+                        &(struct mu_api_task){search_start, call->client, query, sizeof(*query),
+                                              request, request ? strlen(request) : 0});
     free(request);
     return NULL;
 }

@@ -45,6 +45,6 @@ void mu_api_job_refuse_unknown(struct mu_api *api, const struct mu_api_call *cal
 void mu_api_job_refuse_expired(struct mu_api *api, const struct mu_api_call *call, int error,
                                const char *what, const char *unasked);
 
-void mu_api_job_refuse_busy(struct mu_api *api, const struct mu_api_call *call);
+void mu_api_job_refuse_busy(struct mu_api *api, uint64_t client);
 
 #endif /* MU_DAEMON_API_API_JOB_FIND_H */

@@ -170,6 +170,12 @@ struct source {
     uint32_t node_id;
 };
 
+struct fetch {
+    struct source source;
+    json_int_t offset;
+    bool may_skip;
+};
+
 /* Finds the run 'number' (0: the newest) of a task (0: the first) in the table. */
 static struct source
 table_find(const struct mu_jobs *jobs, const struct mu_job_results_query *query, uint64_t number)
@@ -240,30 +246,32 @@ mu_api_job_output_changed(struct mu_api *api)
 
 /* The host gets the chunk from the node that has it. */
 static void
-chunk_fetch(struct mu_api *api, const struct mu_api_call *call, struct source source)
+chunk_fetch(struct mu_api *api, const struct mu_api_task *task)
 {
+    const struct fetch *fetch = task->data;
+    const struct source source = fetch->source;
     const struct mu_state_node *node = mu_state_find_node(mu_api_state(api), source.node_id);
     const struct mu_state_node *relay = mu_state_find_executor(mu_api_state(api), source.node_id);
     const struct mu_state_member *member =
         relay ? mu_state_find_member(mu_api_state(api), relay->id) : NULL;
-    json_int_t offset = number_of(call, "offset");
+    json_int_t offset = fetch->offset;
     struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_OUTPUT,
                                   .run = source.run,
                                   .offset = offset > 0 ? (uint64_t)offset : 0};
     uint64_t number;
 
     if (!node || node->state != MU_NODE_STATE_ACTIVE || !member) {
-        mu_api_access_refuse(api, call->client, node ? -EHOSTDOWN : -ENODATA,
+        mu_api_access_refuse(api, task->client, node ? -EHOSTDOWN : -ENODATA,
                              offline_text(api, node));
         return;
     }
-    if (number_of(call, "run") != 0 && member->feature_level >= MU_FEATURE_JOB_OPTIONS) {
+    if (fetch->may_skip && member->feature_level >= MU_FEATURE_JOB_OPTIONS) {
         query.offset |= MU_JOB_CHUNK_MAY_SKIP;
     }
     mu_text_format(query.node, sizeof(query.node), "%s", node->name);
-    number = api->host.job_output(api->host.context, call->client, &query);
-    if (number == 0 || !mu_api_wait(api, call->client, number)) {
-        mu_api_job_refuse_busy(api, call);
+    number = api->host.job_output(api->host.context, task->client, &query);
+    if (number == 0 || !mu_api_wait(api, task->client, number)) {
+        mu_api_job_refuse_busy(api, task->client);
         return;
     }
     api->waiters[api->waiters_count - 1].is_for_facts = true;
@@ -300,7 +308,10 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     }
     source = source.run != 0 ? source : results_find(found.results, run);
     if (source.run != 0) {
-        chunk_fetch(api, call, source);
+        const struct fetch fetch = {source, number_of(call, "offset"), run != 0};
+
+        mu_api_worker_apply(
+            api, &(struct mu_api_task){chunk_fetch, call->client, &fetch, sizeof(fetch), NULL, 0});
     } else if (found.unasked) {
         mu_api_job_refuse_expired(api, call, -ENODATA, "the result of the task", found.unasked);
     } else {

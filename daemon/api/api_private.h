@@ -5,7 +5,10 @@
 /* Api private: what the files of the api share.
  *
  * Answers are built from a 'struct mu_sight', which is made once for a position
- * of the state and kept until the state or the time makes another plan. */
+ * of the state and kept until the state or the time makes another plan.
+ *
+ * Any handler might run in a worker, and so changes the daemon only through
+ * mu_api_worker_apply(). */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -14,6 +17,7 @@
 #include "api/authorize.h"
 #include "base/arena.h"
 #include "daemon/api/api.h"
+#include "daemon/api/api_worker.h"
 #include "node/core.h"
 #include "show/counts.h"
 #include "show/load_series.h"
@@ -62,14 +66,25 @@ struct mu_api_cache {
     char *text; /* On the heap; null: none. */
     size_t size;
     size_t time_at; /* Where the time stands in it. */
-    uint64_t plans_count;
+    struct mu_digest reader; /* Of the credentials that it was filtered for, if it was. */
+    uint64_t changes_count;
+    uint64_t position;
+    int64_t planned_ms; /* Wall clock. */
+    bool is_quorate;
     enum mu_core_phase phase;
     uint32_t coordinator;
     bool is_idle;
     bool is_deaf;
     bool has_verdict;
     uint64_t readings_version;
-    int64_t expiry_ms; /* Wall clock: a schedule becomes overdue then. */
+    int64_t expiry_ms; /* Wall clock: the plan changes or a schedule becomes overdue then. */
+};
+
+enum mu_api_cache_slot {
+    MU_API_CACHE_STATUS,
+    MU_API_CACHE_CIB,
+    MU_API_CACHE_FILTERED, /* The first of those for the status of restricted clients. */
+    MU_API_CACHES_COUNT = MU_API_CACHE_FILTERED + 8,
 };
 
 struct mu_api_access;
@@ -104,10 +119,11 @@ struct mu_api {
     uint32_t next_surveyor;
     struct mu_api_alert_test alert_test;
     struct mu_api_access *access;
-    uint64_t plans_count; /* How many have been made. */
+    struct mu_api_workers *workers;
+    int64_t frozen_ms;      /* In a worker, the wall clock at its start; otherwise 0. */
+    uint64_t changes_count; /* Calls of mu_api_sight_glance(). */
     struct mu_counts counts;
-    struct mu_api_cache status_cache;
-    struct mu_api_cache cib_cache;
+    struct mu_api_cache caches[MU_API_CACHES_COUNT];
     struct mu_notes *history;
     struct mu_load_series load_series;
     bool has_caught_up; /* Another node was asked what we have missed. */
@@ -138,6 +154,13 @@ void mu_api_override_look(struct mu_api *api);
 const char *mu_api_cache_status(struct mu_api *api, size_t *ret_size);
 const char *mu_api_cache_cib(struct mu_api *api, size_t *ret_size);
 
+/* Keeps 'text' as the status for 'who', made from the result of mu_api_cache_status(). */
+void mu_api_cache_keep(struct mu_api *api, const struct mu_api_credentials *who, const char *text);
+
+/* Returns whether a cached response to 'call' was sent. */
+bool mu_api_cache_respond(struct mu_api *api, const struct mu_api_call *call,
+                          const struct mu_request_kind *kind);
+
 /* The credentials of the clients. Every text to a client passes through api_access.c. */
 struct mu_api_access *mu_api_access_new(void);
 void mu_api_access_free(struct mu_api_access *access);
@@ -147,7 +170,7 @@ void mu_api_access_forget(struct mu_api_access *access, uint64_t client);
 bool mu_api_access_remember(struct mu_api_access *access, uint64_t client,
                             const struct mu_api_credentials *credentials);
 
-/* Returns the credentials of 'client', or null if it has sent no known request. */
+/* Returns the credentials of 'client', or null if it has sent no request. */
 const struct mu_api_credentials *mu_api_access_find(const struct mu_api_access *access,
                                                     uint64_t client);
 
@@ -165,6 +188,10 @@ void mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text
                            size_t size);
 void mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text,
                           size_t size);
+
+/* As mu_api_access_respond(), and passes the filtered text to mu_api_cache_keep(). */
+void mu_api_access_respond_status(struct mu_api *api, uint64_t client, const char *text,
+                                  size_t size);
 
 /* Begins a test of the alert 'id' (null: of all) for 'client'; the answer comes when
  * all of it is done. Negative errno when there is nothing to test, with a
@@ -207,6 +234,6 @@ bool mu_api_subscribe(struct mu_api *api, uint64_t client);
 const struct mu_state *mu_api_state(struct mu_api *api);
 
 /* Releases what is kept. */
-void mu_api_cache_done(struct mu_api_cache *cache);
+void mu_api_cache_done(struct mu_api *api);
 
 #endif /* MU_DAEMON_API_API_PRIVATE_H */

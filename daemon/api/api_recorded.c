@@ -2,6 +2,8 @@
 /* Connects the API to the recording. */
 
 #include <errno.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "api/recorded.h"
 #include "daemon/api/api_private.h"
@@ -31,19 +33,15 @@ mu_api_recorded_ask(struct mu_api *api, const struct mu_api_call *call)
     struct mu_recorded_query query;
     struct mu_errbuf err = {0};
     int rc = mu_recorded_read(call->request, &client, &query, &err);
+    char *text = rc == 0 && api->host.replay ? api->host.replay(api->host.context, &query) : NULL;
 
-    if (rc == 0) {
-        rc = api->host.replay ? api->host.replay(api->host.context, call->client, &query) : -ENOSYS;
-        mu_errbuf_set(&err, "cannot replay the recording: %s; try again later",
-                      rc == -EBUSY ? "too many replays are running" : strerror(-rc));
-    }
-    if (rc < 0) {
+    if (text) {
+        mu_api_access_respond(api, call->client, text, strlen(text));
+    } else if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
+    } else {
+        mu_api_access_refuse(api, call->client, -EIO,
+                             "cannot replay the recording; run \"muster replay\" as root");
     }
-}
-
-void
-mu_api_recorded_deliver(void *api, uint64_t client, const char *response, size_t size)
-{
-    mu_api_access_respond(api, client, response, size);
+    free(text);
 }

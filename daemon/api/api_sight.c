@@ -2,6 +2,7 @@
 /* Sight: what the core knows, and the plan for it, made once for each state. */
 
 #include "daemon/api/api_private.h"
+#include "daemon/api/string_pack.h"
 #include "explain/annotate.h"
 #include "model/override.h"
 #include "node/core.h"
@@ -46,7 +47,7 @@ mu_api_sight_facts(struct mu_api *api)
     sight->awaited = core ? mu_core_list_awaited(core, &api->scratch) : NULL;
     sight->splits = core ? mu_core_get_splits(core) : NULL;
     sight->takeover = core ? mu_core_get_takeover(core) : (struct mu_core_takeover){0};
-    sight->wall_ms = host->wall_ms(host->context);
+    sight->wall_ms = api->frozen_ms ? api->frozen_ms : host->wall_ms(host->context);
     sight->trouble = host->trouble(host->context);
     sight->cluster_name =
         host->cluster_name ? host->cluster_name(host->context) : NULL;
@@ -85,8 +86,15 @@ mu_api_sight_glance(struct mu_api *api)
 {
     (void)mu_api_sight_facts(api);
     plan_drop(api);
+    api->changes_count++;
     mu_arena_done(&api->arena);
     return &api->sight;
+}
+
+static void
+plan_count(struct mu_api *api, const struct mu_api_task *task)
+{
+    mu_counts_add_plan(&api->counts, *(const int64_t *)task->data);
 }
 
 const struct mu_sight *
@@ -108,19 +116,72 @@ mu_api_sight_look(struct mu_api *api)
                      : NULL;
     if (sight->snapshot) {
         int64_t begun_ms = api->host.wall_ms(api->host.context);
+        int64_t ms;
 
         sight->plan = mu_annotate_plan(&api->arena, sight->snapshot,
                                        sight->is_idle ? MU_SCHED_IDLE : 0);
-        mu_counts_add_plan(&api->counts,
-                           api->host.wall_ms(api->host.context) - begun_ms);
+        ms = api->host.wall_ms(api->host.context) - begun_ms;
+        mu_api_worker_apply(api, &(struct mu_api_task){
+                                     .function = plan_count, .data = &ms, .data_size = sizeof(ms)});
         api->has_plan = true;
-        api->plans_count++;
         api->seen_state = sight->state;
         api->seen_position = sight->state->position;
         api->seen_compactions = sight->state->compactions_count;
         api->seen_quorate = sight->is_quorate;
     }
     return sight;
+}
+
+enum { ORIGIN_STRINGS_COUNT = 5 };
+
+struct origin_strings {
+    const char **members[ORIGIN_STRINGS_COUNT];
+};
+
+static struct origin_strings
+origin_strings_list(struct mu_origin *origin)
+{
+    struct mu_revision_author *author = &origin->author;
+
+    return (struct origin_strings){
+        {&origin->key, &author->user, &author->node, &author->program, &author->message}};
+}
+
+static void
+origins_adopt(struct mu_api *api, const struct mu_api_task *task)
+{
+    const struct mu_origins *origins = task->data;
+    struct mu_arena *arena = &api->origins_arenas[api->origins_at];
+    const char *packed = NULL;
+
+    mu_arena_reset(arena);
+    api->origins = *origins;
+    api->origins.items = mu_arena_copy(arena, task->text, task->text_size);
+    for (uint32_t i = 0; i < origins->count; i++) {
+        struct origin_strings strings = origin_strings_list(&api->origins.items[i]);
+
+        packed = packed ? packed : (const char *)&api->origins.items[origins->count];
+        packed = mu_string_pack_read(packed, strings.members, ORIGIN_STRINGS_COUNT);
+    }
+}
+
+/* The daemon keeps what a worker has found, because the log of revisions is limited. */
+static void
+origins_share(struct mu_api *api)
+{
+    struct mu_origins *origins = &api->origins;
+    struct mu_text_buffer packed;
+
+    mu_text_buffer_init(&packed, &api->scratch);
+    mu_text_buffer_append(&packed, (const char *)origins->items,
+                          origins->count * sizeof(*origins->items));
+    for (uint32_t i = 0; i < origins->count; i++) {
+        struct origin_strings strings = origin_strings_list(&origins->items[i]);
+
+        mu_string_pack_write(&packed, strings.members, ORIGIN_STRINGS_COUNT);
+    }
+    mu_api_worker_apply(api, &(struct mu_api_task){origins_adopt, 0, origins, sizeof(*origins),
+                                                   packed.data, packed.length});
 }
 
 void
@@ -143,6 +204,9 @@ mu_api_override_look(struct mu_api *api)
                            &overrides, &api->origins);
         mu_arena_reset(&api->origins_arenas[api->origins_at]);
         api->origins_at = at;
+        if (api->frozen_ms) {
+            origins_share(api);
+        }
     }
     api->sight.origins = &api->origins;
 }

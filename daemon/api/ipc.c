@@ -48,6 +48,8 @@ struct mu_ipc {
     uint32_t clients_count;
     uint32_t others_count; /* Of them, not root's. */
     uint64_t next_id;
+    uint64_t requests_count;
+    uint64_t served_id; /* ipc_work() continues after this client; 0: with the first. */
     struct mu_loop_timer sweep; /* Armed while a client owes or waits. */
     struct mu_loop_timer work;  /* Armed while there is something to do. A
                                    job of libqb would wait up to 50 ms. */
@@ -228,6 +230,16 @@ mu_ipc_send(struct mu_ipc *ipc, uint64_t client_id, enum mu_frame_kind kind,
     client_queue(client, kind, data, size);
 }
 
+void
+mu_ipc_disconnect(struct mu_ipc *ipc, uint64_t client_id, const char *cause)
+{
+    struct client *client = client_find(ipc, client_id);
+
+    if (client) {
+        client_doom(client, cause);
+    }
+}
+
 /* ---- Receiving ----------------------------------------------------------- */
 
 /* Hands out the next request, if it is whole and it is its turn. */
@@ -265,6 +277,7 @@ client_handle(struct client *client)
     client->tokens_milli -= 1000;
     client->is_answer_due = true;
     client->is_told = true;
+    ipc->requests_count++;
     client->request_since = now;
     client_watch(client);
     ipc->handler.request(ipc->handler.context, client->id, &client->credentials,
@@ -416,15 +429,23 @@ static void
 ipc_work(void *user)
 {
     struct mu_ipc *ipc = user;
+    uint64_t count = ipc->requests_count;
+    uint64_t after = ipc->served_id;
     struct client *next;
 
     /* A handler may doom any client and still look at its request: memory is
-     * given back only here and when the next request is looked for. */
-    for (struct client *client = ipc->clients; client; client = client->next) {
-        if (!client->doom && !client->is_answer_due &&
+     * given back only here and when the next request is looked for.
+     * Pipelined requests take turns, one in each turn of the loop. */
+    ipc->served_id = 0;
+    for (struct client *client = ipc->clients; client && !ipc->served_id; client = client->next) {
+        if ((!after || client->id < after) && !client->doom && !client->is_answer_due &&
             client->reader.capacity > 0) {
             client_handle(client);
+            ipc->served_id = ipc->requests_count != count ? client->id : 0;
         }
+    }
+    if (after || ipc->served_id) {
+        ipc_work_soon(ipc);
     }
     for (struct client *client = ipc->clients; client; client = next) {
         next = client->next;

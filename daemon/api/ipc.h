@@ -56,6 +56,9 @@ MU_NODISCARD int mu_ipc_new(struct mu_loop *loop, const char *path,
 void mu_ipc_send(struct mu_ipc *ipc, uint64_t client, enum mu_frame_kind kind,
                  const char *data, size_t size);
 
+/* Drops 'client' with 'cause', a constant. An unknown client is ignored. */
+void mu_ipc_disconnect(struct mu_ipc *ipc, uint64_t client, const char *cause);
+
 /* Closes all connections after trying to send what is waiting, removes the
  * socket and releases 'ipc'; null is accepted. */
 void mu_ipc_free(struct mu_ipc *ipc);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "daemon/api/string_pack.h"
 
 struct mu_request_queue_item {
     struct mu_request_queue_item *next;
@@ -97,4 +98,31 @@ mu_request_queue_pop(struct mu_request_queue *queue)
     }
     queue->size -= item->size;
     free(item);
+}
+
+struct mu_span
+mu_request_queue_pack(struct mu_arena *arena, const struct mu_request *request)
+{
+    struct mu_request copy = *request;
+    const char **strings[STRINGS_COUNT];
+    struct mu_text_buffer packed;
+
+    strings_of(&copy, strings);
+    mu_text_buffer_init(&packed, arena);
+    mu_text_buffer_append(&packed, (const char *)&copy, sizeof(copy));
+    mu_string_pack_write(&packed, strings, STRINGS_COUNT);
+    return (struct mu_span){(const unsigned char *)packed.data, packed.length};
+}
+
+struct mu_request
+mu_request_queue_unpack(const char *packed, struct mu_span xml)
+{
+    struct mu_request request;
+    const char **strings[STRINGS_COUNT];
+
+    memcpy(&request, packed, sizeof(request));
+    strings_of(&request, strings);
+    (void)mu_string_pack_read(packed + sizeof(request), strings, STRINGS_COUNT);
+    request.xml = xml;
+    return request;
 }

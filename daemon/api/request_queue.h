@@ -10,6 +10,7 @@
 
 #include <stddef.h>
 
+#include "base/arena.h"
 #include "base/attr.h"
 #include "node/event.h"
 
@@ -34,5 +35,12 @@ mu_request_queue_first(const struct mu_request_queue *queue);
 
 /* Removes the oldest request, which must exist. */
 void mu_request_queue_pop(struct mu_request_queue *queue);
+
+/* Returns a copy of 'request' and its strings that can be moved to another address. The XML is not
+ * included. */
+struct mu_span mu_request_queue_pack(struct mu_arena *arena, const struct mu_request *request);
+
+/* The reverse; the result borrows from 'packed' and from 'xml'. */
+struct mu_request mu_request_queue_unpack(const char *packed, struct mu_span xml);
 
 #endif /* MU_DAEMON_API_REQUEST_QUEUE_H */

@@ -23,25 +23,33 @@ mu_authorize_has_acls(const struct mu_state *state)
     return value && mu_text_parse_bool(value, &is_true) == 0 && is_true;
 }
 
+enum mu_authorize_scope
+mu_authorize_find_scope(const struct mu_state *state, const struct mu_api_credentials *who)
+{
+    if (who->uid == 0 || !state || !state->config) {
+        return MU_AUTHORIZE_ALL;
+    }
+    if (who->remote_node[0]) {
+        return MU_AUTHORIZE_NO_SECRETS;
+    }
+    if (mu_authorize_has_acls(state)) {
+        return mu_acl_is_exempt(who->user) ? MU_AUTHORIZE_ALL : MU_AUTHORIZE_BY_ROLES;
+    }
+    return who->may_change ? MU_AUTHORIZE_ALL : MU_AUTHORIZE_NO_SECRETS;
+}
+
 struct mu_authorize_client
 mu_authorize_client(struct mu_acl_view *cache, const struct mu_state *state,
                     const struct mu_api_credentials *who, int64_t wall_ms)
 {
     struct mu_authorize_client client = {.who = who, .state = state};
     const struct mu_acl_user user = {who->user, who->groups ? who->groups : ""};
-    bool is_reader;
+    const struct mu_acl_user anonymous = {"", ""};
+    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
 
-    if (who->uid == 0 || !state || !state->config) {
-        return client;
-    }
-    if (who->remote_node[0]) {
-        client.view = mu_acl_view_make(cache, state, &(struct mu_acl_user){"", ""}, true, wall_ms);
-        return client;
-    }
-    /* Without ACLs, a view only hides the secrets from clients that cannot write. */
-    is_reader = !mu_authorize_has_acls(state);
-    if (!is_reader || !who->may_change) {
-        client.view = mu_acl_view_make(cache, state, &user, is_reader, wall_ms);
+    if (scope != MU_AUTHORIZE_ALL) {
+        client.view = mu_acl_view_make(cache, state, who->remote_node[0] ? &anonymous : &user,
+                                       scope == MU_AUTHORIZE_NO_SECRETS, wall_ms);
     }
     return client;
 }

@@ -27,6 +27,16 @@ struct mu_authorize_client {
 /* Tells whether enable-acl is true in 'state', which has a configuration. */
 bool mu_authorize_has_acls(const struct mu_state *state);
 
+enum mu_authorize_scope {
+    MU_AUTHORIZE_ALL,
+    MU_AUTHORIZE_NO_SECRETS,
+    MU_AUTHORIZE_BY_ROLES,
+};
+
+/* Returns what 'who' may read in 'state', which may be null. */
+enum mu_authorize_scope mu_authorize_find_scope(const struct mu_state *state,
+                                                const struct mu_api_credentials *who);
+
 /* Evaluates the ACLs of 'state', which may be null, for 'who'. The result is valid until
  * 'cache' is used again. */
 struct mu_authorize_client mu_authorize_client(struct mu_acl_view *cache,

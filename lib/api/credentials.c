@@ -37,3 +37,14 @@ mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups)
     credentials->is_job_only = credentials->may_submit && !may_view;
     return may_view || credentials->is_job_only;
 }
+
+struct mu_digest
+mu_credentials_digest(struct mu_arena *scratch, const struct mu_api_credentials *who)
+{
+    const char *text = mu_text_make(scratch, "%u %d%d%d%d%d\n%s\n%s\n%s\n%s", who->uid,
+                                    who->may_change, who->may_submit, who->is_job_only,
+                                    who->is_unnamed, who->is_remote_root, who->remote_node,
+                                    who->user, who->incomplete, who->groups ? who->groups : "");
+
+    return mu_digest_of(text, strlen(text));
+}

@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/arena.h"
+#include "base/digest.h"
 #include "base/limits.h"
 #include "remote/ask.h"
 
@@ -47,5 +49,9 @@ void mu_credentials_make_remote(const char *node, const struct mu_ask *ask,
 /* Sets the rights of 'credentials' from its user name and from 'groups', which are names
  * that each end in a newline. Returns false if it has no rights at all. */
 bool mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups);
+
+/* Returns a digest of everything in 'who' that an authorization depends on. */
+struct mu_digest mu_credentials_digest(struct mu_arena *scratch,
+                                       const struct mu_api_credentials *who);
 
 #endif /* MU_API_CREDENTIALS_H */

@@ -25,8 +25,19 @@ struct mu_request_field {
 
 enum { MU_REQUEST_FIELDS_MAX = 11 };
 
+/* What the work for a request grows with; see request_cost.h. */
+enum mu_request_cost {
+    MU_COST_FIXED,
+    MU_COST_NODES, /* With their attributes. */
+    MU_COST_CONFIG,
+    MU_COST_CLUSTER, /* Nodes times resources. */
+    MU_COST_JOBS,
+    MU_COST_UNKNOWN, /* The state does not show it. */
+};
+
 struct mu_request_kind {
     const char *name;
+    enum mu_request_cost cost;
     bool is_change;   /* Requires root or the group muster. */
     bool needs_root;  /* Runs commands as root. */
     bool is_whole;    /* Requires read access to the whole CIB. */

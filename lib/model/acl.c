@@ -65,6 +65,12 @@ mu_acl_first(const struct mu_doc *cib)
 }
 
 bool
+mu_acl_is_exempt(const char *user)
+{
+    return strcmp(user, "root") == 0 || strcmp(user, "hacluster") == 0;
+}
+
+bool
 mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user)
 {
     const struct mu_doc_element *options = section_find(cib, "crm_config");
@@ -83,8 +89,7 @@ mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user)
             is_enabled = is_enabled || is_true;
         }
     }
-    return is_enabled && strcmp(user->name, "root") != 0 &&
-           strcmp(user->name, "hacluster") != 0;
+    return is_enabled && !mu_acl_is_exempt(user->name);
 }
 
 /* ---- What is permitted ------------------------------------------------------- */

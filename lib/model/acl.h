@@ -44,6 +44,9 @@ bool mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
 /* Returns the first role, user or group of the "acls" section; null if there is none. */
 const struct mu_doc_element *mu_acl_first(const struct mu_doc *cib);
 
+/* Returns whether ACLs never apply to the user of this name. */
+bool mu_acl_is_exempt(const char *user);
+
 /* Tells whether 'cib' limits 'user' at all: enable-acl is true, and it is neither
  * root nor hacluster. */
 bool mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user);

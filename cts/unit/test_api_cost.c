@@ -1,0 +1,381 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Expensive requests run in workers, and the shortcuts for ACLs change no result. */
+
+#include <check.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "api/recorded.h"
+#include "daemon/api/api_private.h"
+#include "node/core_private.h"
+#include "sys/loop.h"
+
+#define ASK(name, fields) "{\"request\": \"" name "\"" fields "}"
+#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
+#define RULE(id, kind, selector) "<acl_permission id='" id "' kind='" kind "' " selector "/>"
+#define XPATH(id, kind, path) RULE(id, kind, "xpath=\"" path "\"")
+#define READ_ALL XPATH("all", "read", "/cib")
+#define WRITE_ALL XPATH("all", "write", "/cib")
+#define HIDE_R2 RULE("p", "deny", "reference='r2'")
+
+enum { NODES = 16, RESOURCES = 20 };
+
+static const struct mu_api_credentials root = {.user = "root", .may_change = true};
+static const struct mu_api_credentials olga = {.uid = 1, .user = "olga", .may_change = true};
+/* Has the same role, and a rule that matches nothing but needs the whole status. */
+static const struct mu_api_credentials twin = {.uid = 2, .user = "twin", .may_change = true};
+
+static struct mu_arena arena;
+static struct mu_core *core;
+static struct mu_loop *loop;
+static struct mu_api *api;
+static struct mu_api *direct; /* Has no workers. */
+static struct mu_text_buffer output;
+static unsigned awaited;
+static uint64_t last_client;
+
+static void
+on_output(void *context, uint64_t client, const char *json, size_t size)
+{
+    (void)context;
+    (void)client;
+    mu_text_buffer_append(&output, json, size);
+    if (awaited > 0 && --awaited == 0) {
+        mu_loop_stop(loop);
+    }
+}
+
+static uint64_t
+on_submit(void *context, const struct mu_request *change)
+{
+    const char *text = mu_text_make(&arena, "submitted %s %s %zu", change->node ? change->node : "",
+                                    change->resource ? change->resource : "", change->xml.size);
+
+    on_output(context, change->client, text, strlen(text));
+    return change->client;
+}
+
+/* Stands for work that crashes, times out, or (without a number) never ends. */
+static char *
+on_replay(void *context, const struct mu_recorded_query *query)
+{
+    (void)context;
+    (void)raise((int)strtol(query->name, NULL, 10));
+    (void)pause();
+    return NULL;
+}
+
+static const struct mu_core *
+on_core(void *context)
+{
+    return context;
+}
+
+static int64_t
+on_clock(void *context)
+{
+    return context ? 1700000000000 : 0;
+}
+
+static const char *
+on_trouble(void *context)
+{
+    return context ? NULL : "no core";
+}
+
+static void
+configure(const char *rules)
+{
+    struct mu_errbuf err = {.text = ""};
+    struct mu_text_buffer xml;
+
+    mu_text_buffer_init(&xml, &arena);
+    mu_text_buffer_add(&xml, "<configuration><crm_config><cluster_property_set id='o'>"
+                             "<nvpair id='e' name='enable-acl' value='true'/>"
+                             "<nvpair id='m' name='maintenance-mode' value='true'/>"
+                             "</cluster_property_set></crm_config><nodes/><resources>");
+    for (int i = 0; i < RESOURCES; i++) {
+        mu_text_buffer_add(&xml, "<primitive id='r%d' class='ocf' provider='a' type='b'/>", i);
+    }
+    mu_text_buffer_add(&xml,
+                       "</resources><constraints/><acls><acl_role id='role'>%s</acl_role>"
+                       "<acl_role id='whole'>%s</acl_role>"
+                       "<acl_target id='olga'><role id='role'/></acl_target>"
+                       "<acl_target id='twin'><role id='role'/><role id='whole'/></acl_target>"
+                       "</acls></configuration>",
+                       rules, XPATH("none", "read", "/cib[2]"));
+    ck_assert_msg(mu_state_set_config(&core->state,
+                                      (struct mu_span){(const unsigned char *)xml.data, xml.length},
+                                      &err) == 0,
+                  "%s", err.text);
+    core->state.position++;
+    core->state.config_index++;
+}
+
+static void
+node_add(uint32_t id)
+{
+    mu_state_add_node(&core->state, id, mu_text_make(&arena, "n%u", id))->state =
+        MU_NODE_STATE_ACTIVE;
+    for (int i = 0; i < RESOURCES + (id == 9); i++) {
+        struct mu_state_history *row = mu_state_put_history(
+            &core->state,
+            &(struct mu_state_history){
+                .node_id = id,
+                .op = {.resource = mu_text_make(&arena, "r%d", i), .name = "monitor"},
+                .agent = {.class_name = "ocf", .provider = "a", .type = "b"}});
+
+        row->rc = id == 5 ? 0 : 7;
+        row->exit_reason = id == 7 && i == 3 ? "password=hunter2 was refused" : "";
+    }
+}
+
+static void
+setup(void)
+{
+    struct mu_api_host host = {.respond = on_output, .notify = on_output, .submit = on_submit,
+                               .replay = on_replay, .core = on_core, .wall_ms = on_clock,
+                               .trouble = on_trouble};
+
+    mu_arena_init(&arena, 1 << 28);
+    host.context = core = mu_core_new();
+    direct = mu_api_new(&host);
+    host.loop = loop = mu_loop_new();
+    api = mu_api_new(&host);
+    for (uint32_t id = 1; id <= NODES; id++) {
+        node_add(id);
+    }
+    configure(WRITE_ALL HIDE_R2);
+}
+
+static void
+teardown(void)
+{
+    mu_api_free(api);
+    mu_api_free(direct);
+    mu_loop_free(loop);
+    mu_core_free(core);
+    mu_arena_done(&arena);
+}
+
+/* Returns the immediate output for a new client, or null. */
+static const char *
+ask(struct mu_api *to, const struct mu_api_credentials *who, const char *request)
+{
+    mu_text_buffer_init(&output, &arena);
+    mu_api_request(to, ++last_client, who, request, strlen(request));
+    return output.data;
+}
+
+static const char *
+await(unsigned count)
+{
+    ck_assert_ptr_null(output.data);
+    awaited = count;
+    mu_loop_run(loop);
+    return output.data;
+}
+
+static const char *
+ask_worker(const struct mu_api_credentials *who, const char *request)
+{
+    (void)ask(api, who, request);
+    return await(1);
+}
+
+static const struct {
+    const struct mu_api_credentials *who;
+    const char *request;
+} expensive[] = {
+    {&root, ASK("status", "")},
+    {&root, ASK("cib", "")},
+    {&root, ASK("plan", "")},
+    {&root, ASK("history", "")},
+    {&olga, ASK("status", "")},
+    {&olga, ASK("cib", "")},
+    {&olga, ASK("nodes", "")},
+    {&olga, ASK("state", "")},
+    {&olga, ASK("events", "")},
+    {&olga, ASK("permissions", "")},
+    {&olga, ASK("cleanup", ", \"resource\": \"r1\", \"node\": \"n4\"")},
+    {&olga, ASK("cleanup", ", \"resource\": \"r2\", \"node\": \"n4\"")},
+};
+
+START_TEST(a_worker_answers_as_the_daemon_would)
+{
+    const char *expected = ask(direct, expensive[_i].who, expensive[_i].request);
+
+    ck_assert_int_eq(strcmp(ask_worker(expensive[_i].who, expensive[_i].request), expected), 0);
+    ck_assert(!api->has_plan);
+    ck_assert_uint_eq(api->subscribers_count, direct->subscribers_count);
+    ck_assert_uint_eq(api->waiters_count, direct->waiters_count);
+    ck_assert_uint_eq(api->counts.rows_count, direct->counts.rows_count);
+    ck_assert_uint_eq(api->origins.count, direct->origins.count);
+    for (uint32_t i = 0; i < api->origins.count; i++) {
+        ck_assert_str_eq(api->origins.items[i].key, direct->origins.items[i].key);
+    }
+}
+END_TEST
+
+START_TEST(only_a_small_request_is_parsed_in_the_daemon)
+{
+    ck_assert_ptr_nonnull(ask(api, &olga, ASK("version", "")));
+    ck_assert_ptr_nonnull(
+        strstr(ask_worker(&root, mu_text_make(&arena, ASK("version", "%99999s"), "")), "musterd"));
+}
+END_TEST
+
+START_TEST(a_large_invalid_change_does_not_reach_the_cluster)
+{
+    const char *xml =
+        mu_text_make(&arena, ASK("config", ", \"xml\": \"<configuration>%200000s\""), "");
+    const char *name = mu_text_make(&arena, ASK("cleanup", ", \"resource\": \"%300000s\""), "");
+
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, xml), "\"error\""));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, name), "at most"));
+}
+END_TEST
+
+START_TEST(a_cached_status_is_for_one_user_and_one_state)
+{
+    const struct mu_api_credentials other = {.uid = 3, .user = "other", .may_change = true};
+    const char *first = ask_worker(&olga, ASK("status", ""));
+
+    ck_assert_ptr_null(strstr(first, "\"r2\""));
+    ck_assert_int_eq(strcmp(ask(api, &olga, ASK("status", "")), first), 0);
+    ck_assert_ptr_nonnull(strstr(ask(api, &root, ASK("status", "")), "\"r2\""));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&other, ASK("status", "")), "permission denied"));
+    configure(HIDE_R2);
+    ck_assert_ptr_nonnull(strstr(ask_worker(&olga, ASK("status", "")), "permission denied"));
+}
+END_TEST
+
+START_TEST(events_are_filtered_in_order)
+{
+    (void)ask_worker(&olga, ASK("events", ""));
+    mu_text_buffer_init(&output, &arena);
+    for (int i = 1; i <= 3; i++) {
+        const char *event = mu_text_make(&arena, "{\"id\":\"r%d\"}", i);
+
+        mu_api_access_notify(api, last_client, event, strlen(event));
+    }
+    ck_assert_str_eq(await(2), "{\"id\":\"r1\"}{\"id\":\"r3\"}");
+}
+END_TEST
+
+static const char *
+replay_make(int signal_number)
+{
+    return mu_text_make(&arena,
+                        ASK("recorded", ", \"at\": \"2026-01-01T00:00:00Z\", \"name\": \"%d\""),
+                        signal_number);
+}
+
+START_TEST(a_failed_worker_is_reported)
+{
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, replay_make(SIGKILL)), "failed"));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, replay_make(SIGALRM)), "timed out"));
+}
+END_TEST
+
+START_TEST(a_busy_user_delays_no_other)
+{
+    uint64_t first = last_client + 1;
+
+    configure(READ_ALL);
+    for (int i = 0; i < 20; i++) {
+        (void)ask(api, &olga, replay_make(0));
+    }
+    (void)ask(api, &olga, ASK("events", ""));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, ASK("status", "")), "\"r2\""));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&twin, ASK("status", "")), "\"r2\""));
+    mu_text_buffer_init(&output, &arena);
+    for (uint64_t client = first; client < first + 20; client++) {
+        mu_api_client_gone(api, client);
+    }
+    ck_assert_ptr_nonnull(strstr(await(1), "subscribed"));
+}
+END_TEST
+
+static const struct {
+    const char *rules;
+    bool is_abridged;
+} roles[] = {
+    {READ_ALL XPATH("p", "write", "//primitive[@id='r1']/meta_attributes"), true},
+    {WRITE_ALL HIDE_R2, true},
+    {READ_ALL XPATH("p", "write", "//*[@id='r2']"), true},
+    {READ_ALL XPATH("p", "write", "//node_state[@uname='n1']"), true},
+    {WRITE_ALL XPATH("p", "deny", "//node_state[@uname='n4']//lrm_resource[@id='r2']"), true},
+    {WRITE_ALL RULE("p", "deny", "reference='1'"), true},
+    {XPATH("p", "read", "/cib/configuration"), true},
+    {XPATH("p", "read", "//lrm"), true},
+    {READ_ALL XPATH("p", "deny", "//lrm_rsc_op[@rc-code='0']"), false},
+    {READ_ALL XPATH("p", "deny", "//node_state[4]//lrm_resource"), false},
+    {READ_ALL RULE("p", "deny", "object-type='lrm_rsc_op' attribute='exit-reason'"), false},
+};
+
+/* Returns all that 'view' says about the elements of 'whole'. */
+static const char *
+view_describe(const struct mu_acl_view *view, const struct mu_doc_element *whole)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    mu_text_buffer_add(&text, "%d%d%d%d %zu ", view->is_open, view->is_blind, view->is_writer,
+                       view->is_status_hidden, (size_t)view->secrets.count);
+    for (const struct mu_doc_element *one = whole; one; one = mu_doc_walk(one, whole)) {
+        const char *id = mu_doc_get(one, "id") ? mu_doc_get(one, "id") : "";
+
+        mu_text_buffer_add(&text, "%d%d", mu_index_find(&view->hidden, id) == MU_INDEX_NONE,
+                           mu_index_find(&view->visible, id) == MU_INDEX_NONE);
+    }
+    return text.data;
+}
+
+START_TEST(an_abridged_status_gives_the_same_access)
+{
+    const char *cleanup = ASK("cleanup", ", \"resource\": \"r2\", \"node\": \"n4\"");
+    const struct mu_acl_view *part;
+    const struct mu_acl_view *whole;
+    const char *expected;
+
+    configure(roles[_i].rules);
+    part = mu_api_access_client(api, &olga).view;
+    whole = mu_api_access_client(direct, &twin).view;
+    expected = view_describe(whole, mu_doc_root(whole->cib));
+    ck_assert_str_eq(view_describe(part, mu_doc_root(whole->cib)), expected);
+    ck_assert(roles[_i].is_abridged ==
+              (strlen(view_describe(part, mu_doc_root(part->cib))) < strlen(expected) / 2));
+    expected = ask(direct, &twin, ASK("permissions", ""));
+    ck_assert_str_eq(ask(direct, &olga, ASK("permissions", "")), expected);
+    expected = ask(direct, &twin, cleanup);
+    ck_assert(!strstr(ask(direct, &olga, cleanup), "submitted") == !strstr(expected, "submitted"));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("api_cost");
+    TCase *tcase = tcase_create("api_cost");
+    SRunner *runner = srunner_create(suite);
+    int failed;
+
+    tcase_set_timeout(tcase, 120);
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_loop_test(tcase, a_worker_answers_as_the_daemon_would, 0, COUNT(expensive));
+    tcase_add_test(tcase, only_a_small_request_is_parsed_in_the_daemon);
+    tcase_add_test(tcase, a_large_invalid_change_does_not_reach_the_cluster);
+    tcase_add_test(tcase, a_cached_status_is_for_one_user_and_one_state);
+    tcase_add_test(tcase, events_are_filtered_in_order);
+    tcase_add_test(tcase, a_failed_worker_is_reported);
+    tcase_add_test(tcase, a_busy_user_delays_no_other);
+    tcase_add_loop_test(tcase, an_abridged_status_gives_the_same_access, 0, COUNT(roles));
+    suite_add_tcase(suite, tcase);
+    srunner_run_all(runner, CK_ENV);
+    failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

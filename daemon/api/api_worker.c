@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/api/api_worker.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/queue.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/panic.h"
+#include "base/vec.h"
+#include "daemon/api/api_job.h"
+#include "daemon/api/api_private.h"
+#include "sys/atomic_file.h"
+#include "sys/clock.h"
+#include "sys/spawn.h"
+
+enum {
+    USER_WORKERS_MAX = 3,
+    OTHERS_WORKERS_MAX = 6, /* Of all users but root. */
+    RESUMED_WORKERS_MAX = 32,
+    RUN_SECONDS_MAX = 25,
+    WAIT_MS_MAX = 30000,
+    BATCH_SIZE_MAX = 32 << 20,
+    REAP_MS = 100,
+};
+#define ARENA_SIZE_MAX ((size_t)1 << 30)
+
+/* The tasks of one worker: a request, or consecutive output for one client. */
+struct batch {
+    TAILQ_ENTRY(batch) entry;
+    struct mu_api *api;
+    uint64_t client; /* 0: cancelled. */
+    uint32_t uid;
+    enum mu_api_work work;
+    struct mu_instant deadline; /* For the start. */
+    struct mu_arena arena;
+    MU_VEC(struct mu_api_task) tasks;
+    pid_t pid; /* 0: not started. */
+    int pid_fd;
+    int result_fd;
+};
+
+struct mu_api_workers {
+    TAILQ_HEAD(, batch) waiting;
+    TAILQ_HEAD(, batch) running;
+    struct mu_loop_timer timer;
+    int result_fd; /* Negative in the daemon. */
+};
+
+/* ---- Results: each is a task, its data and its text ----------------------------------- */
+
+/* Leaves space for a NUL. */
+static size_t
+padded(size_t size)
+{
+    return (size / sizeof(max_align_t) + 1) * sizeof(max_align_t);
+}
+
+static void
+part_write(int fd, const void *data, size_t size)
+{
+    static const unsigned char zeros[sizeof(max_align_t)];
+
+    if (mu_atomic_file_write_all(fd, (struct mu_span){data, size}) < 0 ||
+        mu_atomic_file_write_all(fd, (struct mu_span){zeros, padded(size) - size}) < 0) {
+        _exit(EXIT_FAILURE);
+    }
+}
+
+void
+mu_api_worker_apply(struct mu_api *api, const struct mu_api_task *task)
+{
+    int fd = api->workers->result_fd;
+
+    if (fd < 0) {
+        task->function(api, task);
+        return;
+    }
+    part_write(fd, task, sizeof(*task));
+    part_write(fd, task->data, task->data_size);
+    part_write(fd, task->text, task->text_size);
+}
+
+static bool
+results_apply(struct mu_api *api, int fd)
+{
+    off_t size = lseek(fd, 0, SEEK_END);
+    char *results = size > 0 ? mmap(NULL, (size_t)size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
+
+    if (results == MAP_FAILED) {
+        return size == 0;
+    }
+    mu_arena_reset(&api->scratch);
+    for (const char *at = results; at < results + size;) {
+        struct mu_api_task task;
+
+        memcpy(&task, at, sizeof(task));
+        at += padded(sizeof(task));
+        task.data = at;
+        at += padded(task.data_size);
+        task.text = task.text ? at : NULL;
+        at += padded(task.text_size);
+        task.function(api, &task);
+    }
+    (void)munmap(results, (size_t)size);
+    return true;
+}
+
+/* ---- One worker ----------------------------------------------------------------------- */
+
+static void
+batch_free(struct batch *batch)
+{
+    if (batch->pid_fd >= 0) {
+        mu_loop_fd_remove(batch->api->host.loop, batch->pid_fd);
+        (void)close(batch->pid_fd);
+    }
+    if (batch->result_fd >= 0) {
+        (void)close(batch->result_fd);
+    }
+    mu_arena_done(&batch->arena);
+    free(batch);
+}
+
+static void
+batch_fail(const struct batch *batch, int error, const char *cause)
+{
+    struct mu_api *api = batch->api;
+
+    if (batch->work == MU_API_WORK_OUTPUT) {
+        api->host.disconnect(api->host.context, batch->client, cause);
+    } else {
+        mu_api_access_refuse(api, batch->client, error, cause);
+    }
+}
+
+static void
+batch_refuse(const struct batch *batch)
+{
+    batch_fail(batch, -EAGAIN, "too many expensive requests are pending; try again later");
+}
+
+static void
+batch_run(const struct batch *batch)
+{
+    for (size_t i = 0; i < batch->tasks.count; i++) {
+        batch->tasks.items[i].function(batch->api, &batch->tasks.items[i]);
+    }
+}
+
+static void
+on_worker_exit(void *user, int fd, int events)
+{
+    struct batch *batch = user;
+    struct mu_api *api = batch->api;
+    int status = -1;
+
+    (void)fd;
+    (void)events;
+    if (waitpid(batch->pid, &status, WNOHANG) == 0) {
+        return; /* A tracer has yet to release it. */
+    }
+    TAILQ_REMOVE(&api->workers->running, batch, entry);
+    if (batch->client && WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) {
+        batch_fail(batch, -EIO,
+                   "cannot build the response: timed out after 25 s; check the load of this node, "
+                   "and the XPath expressions in your roles");
+    } else if (batch->client && (status != 0 || !results_apply(api, batch->result_fd))) {
+        batch_fail(batch, -EIO,
+                   "cannot build the response: the process \"muster-request\" failed; check the "
+                   "free memory and the log of this node");
+    }
+    batch_free(batch);
+    mu_loop_timer_arm(&api->workers->timer, mu_clock_now());
+    mu_api_job_changed(api); /* A client might now wait for a job that has just ended. */
+}
+
+static void
+worker_run(const struct batch *batch)
+{
+    /* musterd is protected from the OOM killer, and a worker must not be. */
+    int oom_fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    struct mu_api *api = batch->api;
+
+    (void)!write(oom_fd, "500", strlen("500"));
+    api->workers->result_fd = batch->result_fd;
+    api->frozen_ms = api->sight.wall_ms;
+    api->host.loop = NULL;
+    api->host.observe = NULL;
+    batch_run(batch);
+    _exit(EXIT_SUCCESS);
+}
+
+static bool
+worker_fork(struct batch *batch)
+{
+    batch->result_fd = memfd_create("muster-request", MFD_CLOEXEC);
+    if (batch->result_fd < 0) {
+        return false;
+    }
+    /* A replay for the time in the response must show what the worker sees. */
+    (void)mu_api_sight_facts(batch->api);
+    mu_api_recorded_observe(batch->api);
+    batch->pid =
+        mu_spawn_fork(&(struct mu_spawn_worker){.name = "muster-request",
+                                                .timeout_s = RUN_SECONDS_MAX,
+                                                .options = {.resets_signals = true,
+                                                            .closes_fds = true,
+                                                            .kept_fd = batch->result_fd,
+                                                            .parent_death_signal = SIGKILL}});
+    if (batch->pid == 0) {
+        worker_run(batch);
+    }
+    batch->pid_fd = batch->pid < 0 ? -1 : mu_spawn_pidfd(batch->pid);
+    if (batch->pid_fd < 0 ||
+        mu_loop_fd_add(batch->api->host.loop, batch->pid_fd, POLLIN, on_worker_exit, batch) < 0) {
+        (void)mu_spawn_wait(batch->pid, REAP_MS);
+        return false;
+    }
+    return true;
+}
+
+/* Takes 'batch', which is in no list. */
+static void
+batch_start(struct batch *batch)
+{
+    if (worker_fork(batch)) {
+        TAILQ_INSERT_TAIL(&batch->api->workers->running, batch, entry);
+        return;
+    }
+    if (batch->uid == 0) {
+        batch_run(batch); /* Root must be able to repair a node that cannot fork. */
+    } else {
+        batch_fail(batch, -EAGAIN,
+                   "cannot build the response: musterd cannot start a process; try again later, "
+                   "or run the command as root");
+    }
+    batch_free(batch);
+}
+
+/* ---- The queue ------------------------------------------------------------------------ */
+
+static bool
+may_start(const struct batch *batch)
+{
+    const struct batch *other;
+    unsigned own = 0;
+    unsigned shared = 0;
+    bool is_client_busy = false;
+
+    TAILQ_FOREACH(other, &batch->api->workers->running, entry) {
+        own += other->uid == batch->uid;
+        shared += (other->uid == 0) == (batch->uid == 0);
+        is_client_busy |= other->client == batch->client;
+    }
+    return batch->work == MU_API_WORK_RESUMED
+               ? shared < RESUMED_WORKERS_MAX
+               : !is_client_busy && own < USER_WORKERS_MAX && shared < OTHERS_WORKERS_MAX;
+}
+
+/* Handles one batch in each turn of the event loop. */
+static void
+on_timer(void *user)
+{
+    struct mu_api_workers *workers = user;
+    struct mu_instant now = mu_clock_now();
+    struct batch *batch = TAILQ_FIRST(&workers->waiting);
+
+    mu_loop_timer_arm(&workers->timer, batch ? batch->deadline : MU_INSTANT_NEVER);
+    while (batch && !may_start(batch) && !mu_instant_is_due(batch->deadline, now)) {
+        batch = TAILQ_NEXT(batch, entry);
+    }
+    if (!batch) {
+        return;
+    }
+    mu_loop_timer_arm(&workers->timer, now);
+    TAILQ_REMOVE(&workers->waiting, batch, entry);
+    if (may_start(batch)) {
+        batch_start(batch);
+    } else {
+        batch_refuse(batch);
+        batch_free(batch);
+    }
+}
+
+static struct batch *
+output_find(struct batch *batch, uint64_t client)
+{
+    while (batch && (batch->client != client || batch->work != MU_API_WORK_OUTPUT)) {
+        batch = TAILQ_NEXT(batch, entry);
+    }
+    return batch;
+}
+
+static struct batch *
+batch_new(struct mu_api *api, uint64_t client, enum mu_api_work work)
+{
+    struct batch *batch = malloc(sizeof(*batch));
+
+    mu_assert(batch);
+    *batch = (struct batch){.api = api,
+                            .client = client,
+                            .uid = mu_api_access_find(api->access, client)->uid,
+                            .work = work,
+                            .deadline = mu_instant_after(mu_clock_now(), WAIT_MS_MAX),
+                            .pid_fd = -1,
+                            .result_fd = -1};
+    mu_arena_init(&batch->arena, ARENA_SIZE_MAX);
+    return batch;
+}
+
+void
+mu_api_worker_add(struct mu_api *api, const struct mu_api_task *task, enum mu_api_work work)
+{
+    struct mu_api_workers *workers = api->workers;
+    struct batch *first = TAILQ_FIRST(&workers->waiting);
+    struct batch *open = work == MU_API_WORK_OUTPUT ? output_find(first, task->client) : NULL;
+    struct batch *batch = open ? open : batch_new(api, task->client, work);
+    struct mu_api_task *copy;
+
+    if (open && open->arena.used > BATCH_SIZE_MAX) {
+        batch_refuse(open);
+        return;
+    }
+    copy = mu_vec_add(&batch->arena, &batch->tasks);
+    *copy = *task;
+    if ((work == MU_API_WORK_RESUMED || (work == MU_API_WORK_REQUEST && !first)) &&
+        may_start(batch)) {
+        batch_start(batch);
+    } else if (work == MU_API_WORK_RESUMED) {
+        batch_refuse(batch);
+        batch_free(batch);
+    } else {
+        copy->text = mu_arena_strndup(&batch->arena, task->text, task->text_size);
+        if (!open) {
+            TAILQ_INSERT_TAIL(&workers->waiting, batch, entry);
+            mu_loop_timer_arm(&workers->timer, mu_clock_now());
+        }
+    }
+}
+
+bool
+mu_api_worker_is_available(const struct mu_api *api)
+{
+    return api->host.loop != NULL;
+}
+
+bool
+mu_api_worker_has_output(const struct mu_api *api, uint64_t client)
+{
+    return output_find(TAILQ_FIRST(&api->workers->waiting), client) ||
+           output_find(TAILQ_FIRST(&api->workers->running), client);
+}
+
+void
+mu_api_worker_cancel(struct mu_api *api, uint64_t client)
+{
+    struct batch *batch;
+    struct batch *next;
+
+    TAILQ_FOREACH(batch, &api->workers->running, entry) {
+        if (batch->client == client) {
+            batch->client = 0;
+            (void)kill(batch->pid, SIGKILL);
+        }
+    }
+    for (batch = TAILQ_FIRST(&api->workers->waiting); batch; batch = next) {
+        next = TAILQ_NEXT(batch, entry);
+        if (batch->client == client) {
+            TAILQ_REMOVE(&api->workers->waiting, batch, entry);
+            batch_free(batch);
+        }
+    }
+}
+
+struct mu_api_workers *
+mu_api_worker_new(struct mu_api *api)
+{
+    struct mu_api_workers *workers = calloc(1, sizeof(*workers));
+
+    mu_assert(workers);
+    TAILQ_INIT(&workers->waiting);
+    TAILQ_INIT(&workers->running);
+    workers->result_fd = -1;
+    mu_loop_timer_init(&workers->timer, api->host.loop, on_timer, workers);
+    return workers;
+}
+
+void
+mu_api_worker_free(struct mu_api_workers *workers)
+{
+    TAILQ_CONCAT(&workers->running, &workers->waiting, entry);
+    for (struct batch *batch = TAILQ_FIRST(&workers->running), *next; batch; batch = next) {
+        next = TAILQ_NEXT(batch, entry);
+        if (batch->pid > 0) {
+            (void)kill(batch->pid, SIGKILL);
+        }
+        batch_free(batch);
+    }
+    mu_loop_timer_disarm(&workers->timer);
+    free(workers);
+}

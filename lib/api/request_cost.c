@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/request_cost.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "api/authorize.h"
+
+enum {
+    CONFIG_SIZE_MAX = 128 << 10,
+    PLANNED_SIZE_MAX = 32 << 10, /* Of a configuration for which the scheduler runs. */
+    PLANNED_PAIRS_MAX = 256,
+    STATE_SIZE_MAX = 2 << 20,
+    NODES_SIZE_MAX = 64 << 10, /* As JSON. */
+    NODE_SIZE = 256,
+    ATTRIBUTE_SIZE = 16, /* Without name and value. */
+    JOB_ROWS_MAX = 64,
+};
+
+bool
+mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_credentials *who)
+{
+    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+
+    return scope == MU_AUTHORIZE_ALL ||
+           (scope == MU_AUTHORIZE_NO_SECRETS && state->config_xml.size <= CONFIG_SIZE_MAX);
+}
+
+static bool
+are_nodes_small(const struct mu_state *state)
+{
+    size_t size = (size_t)state->nodes_count * NODE_SIZE;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        for (uint32_t k = 0; k < node->attributes_count && size <= NODES_SIZE_MAX; k++) {
+            size += ATTRIBUTE_SIZE + strlen(node->attributes[k].name) +
+                    strlen(node->attributes[k].value);
+        }
+    }
+    return size <= NODES_SIZE_MAX;
+}
+
+static bool
+is_cluster_small(const struct mu_state *state)
+{
+    size_t resources = state->config ? state->config->resources_count : 0;
+
+    /* A clone has an instance for each node. */
+    return state->nodes_count * (resources + state->nodes_count) <= PLANNED_PAIRS_MAX &&
+           state->config_xml.size <= PLANNED_SIZE_MAX && state->arena->used <= STATE_SIZE_MAX &&
+           are_nodes_small(state);
+}
+
+bool
+mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_kind *kind,
+                         const json_t *request)
+{
+    bool is_config_only =
+        kind->cost == MU_COST_CLUSTER && json_is_false(json_object_get(request, "status"));
+
+    if (!state) {
+        return kind->cost != MU_COST_UNKNOWN;
+    }
+    switch (is_config_only ? MU_COST_CONFIG : kind->cost) {
+    case MU_COST_FIXED:
+        return true;
+    case MU_COST_NODES:
+        return are_nodes_small(state);
+    case MU_COST_CONFIG:
+        return state->config_xml.size <= CONFIG_SIZE_MAX;
+    case MU_COST_CLUSTER:
+        return is_cluster_small(state);
+    case MU_COST_JOBS:
+        return state->jobs.next_job + state->jobs.runs_count + state->jobs.ends_count <=
+                   JOB_ROWS_MAX &&
+               is_cluster_small(state);
+    case MU_COST_UNKNOWN:
+        break;
+    }
+    return false;
+}
+
+static int
+config_screen(const struct mu_state *state, struct mu_span xml, struct mu_arena *scratch,
+              struct mu_errbuf *err)
+{
+    const struct mu_config *config;
+    struct mu_doc *doc;
+    int rc = mu_doc_parse(xml, &doc, err);
+
+    if (rc < 0) {
+        return rc;
+    }
+    rc = mu_config_read_change(scratch, doc, state->config, &config, err);
+    mu_doc_free(doc);
+    if (rc < 0 && err->line > 0) {
+        mu_errbuf_set(err, "line %u: %s", err->line, mu_arena_strdup(scratch, err->text));
+    }
+    return rc;
+}
+
+int
+mu_request_cost_screen(const struct mu_state *state, json_t *request,
+                       const struct mu_request *change, struct mu_arena *scratch,
+                       struct mu_errbuf *err)
+{
+    const char *key;
+    json_t *value;
+
+    /* A CIB with a longer value cannot be parsed. A node query carries a document of its own. */
+    json_object_foreach(request, key, value) {
+        if (json_string_length(value) > MU_VALUE_SIZE_MAX && strcmp(key, "xml") != 0 &&
+            change->type != MU_REQUEST_NODE_QUERY) {
+            mu_errbuf_set(err, "invalid value for field \"%s\": expected at most %d bytes", key,
+                          MU_VALUE_SIZE_MAX);
+            return -E2BIG;
+        }
+    }
+    return state && change->xml.size > state->config_xml.size + CONFIG_SIZE_MAX
+               ? config_screen(state, change->xml, scratch, err)
+               : 0;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_API_REQUEST_COST_H
+#define MU_API_REQUEST_COST_H
+
+/* Decides which work for a client is cheap enough for the daemon's event loop.
+ *
+ * The limits aim at half of the budget of 20 ms; cts/bench/requests measures the result. In all
+ * functions, 'state' may be null.
+ *
+ * Invariant: the evaluation of a role is never cheap, because one XPath can take any time. */
+
+#include "api/credentials.h"
+#include "api/request_kind.h"
+#include "replica/request.h"
+#include "replica/state.h"
+
+/* The largest JSON text that is cheap to parse or to filter. */
+enum { MU_REQUEST_COST_TEXT_SIZE_MAX = 32 << 10 };
+
+/* For mu_authorize_client(). */
+bool mu_request_cost_is_view_cheap(const struct mu_state *state,
+                                   const struct mu_api_credentials *who);
+
+/* For the handler of 'request', without its authorization. */
+bool mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_kind *kind,
+                              const json_t *request);
+
+/* Refuses a large invalid change, which every member would otherwise read in its event loop.
+ * 'change' was decoded from 'request'. Returns 0, or a negative errno with a message. */
+MU_NODISCARD int mu_request_cost_screen(const struct mu_state *state, json_t *request,
+                                        const struct mu_request *change, struct mu_arena *scratch,
+                                        struct mu_errbuf *err);
+
+#endif /* MU_API_REQUEST_COST_H */
