@@ -195,9 +195,9 @@ static const struct {
     {&root, ASK("history", "")},
     {&olga, ASK("status", "")},
     {&olga, ASK("cib", "")},
-    {&olga, ASK("nodes", "")},
+    {&twin, ASK("nodes", "")},
     {&olga, ASK("state", "")},
-    {&olga, ASK("events", "")},
+    {&twin, ASK("events", "")},
     {&olga, ASK("permissions", "")},
     {&olga, ASK("cleanup", ", \"resource\": \"r1\", \"node\": \"n4\"")},
     {&olga, ASK("cleanup", ", \"resource\": \"r2\", \"node\": \"n4\"")},
@@ -224,6 +224,21 @@ START_TEST(only_a_small_request_is_parsed_in_the_daemon)
     ck_assert_ptr_nonnull(ask(api, &olga, ASK("version", "")));
     ck_assert_ptr_nonnull(
         strstr(ask_worker(&root, mu_text_make(&arena, ASK("version", "%99999s"), "")), "musterd"));
+}
+END_TEST
+
+START_TEST(only_a_small_role_is_evaluated_in_the_daemon)
+{
+    const char *expected = ask(direct, &olga, ASK("nodes", ""));
+    struct mu_text_buffer rules;
+
+    ck_assert_int_eq(strcmp(ask(api, &olga, ASK("nodes", "")), expected), 0);
+    mu_text_buffer_init(&rules, &arena);
+    for (int i = 0; i < 1000; i++) {
+        mu_text_buffer_add(&rules, XPATH("p%d", "read", "/cib"), i);
+    }
+    configure(rules.data);
+    ck_assert_ptr_nonnull(strstr(ask_worker(&olga, ASK("nodes", "")), "\"n1\""));
 }
 END_TEST
 
@@ -254,7 +269,7 @@ END_TEST
 
 START_TEST(events_are_filtered_in_order)
 {
-    (void)ask_worker(&olga, ASK("events", ""));
+    (void)ask_worker(&twin, ASK("events", ""));
     mu_text_buffer_init(&output, &arena);
     for (int i = 1; i <= 3; i++) {
         const char *event = mu_text_make(&arena, "{\"id\":\"r%d\"}", i);
@@ -286,11 +301,11 @@ START_TEST(a_busy_user_delays_no_other)
 
     configure(READ_ALL);
     for (int i = 0; i < 20; i++) {
-        (void)ask(api, &olga, replay_make(0));
+        (void)ask(api, &twin, replay_make(0));
     }
-    (void)ask(api, &olga, ASK("events", ""));
+    (void)ask(api, &twin, ASK("events", ""));
     ck_assert_ptr_nonnull(strstr(ask_worker(&root, ASK("status", "")), "\"r2\""));
-    ck_assert_ptr_nonnull(strstr(ask_worker(&twin, ASK("status", "")), "\"r2\""));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&olga, ASK("status", "")), "\"r2\""));
     mu_text_buffer_init(&output, &arena);
     for (uint64_t client = first; client < first + 20; client++) {
         mu_api_client_gone(api, client);
@@ -367,6 +382,7 @@ main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, a_worker_answers_as_the_daemon_would, 0, COUNT(expensive));
     tcase_add_test(tcase, only_a_small_request_is_parsed_in_the_daemon);
+    tcase_add_test(tcase, only_a_small_role_is_evaluated_in_the_daemon);
     tcase_add_test(tcase, a_large_invalid_change_does_not_reach_the_cluster);
     tcase_add_test(tcase, a_cached_status_is_for_one_user_and_one_state);
     tcase_add_test(tcase, events_are_filtered_in_order);

@@ -230,8 +230,8 @@ answer_cheaply(struct mu_api *api, const struct mu_api_call *call)
         if (mu_api_cache_respond(api, call, kind)) {
             return true;
         }
-        if (!is_cheap ||
-            !(kind->is_open || mu_request_cost_is_view_cheap(state, call->credentials))) {
+        if (!(kind->is_open || mu_api_access_prepare(api, call->credentials)) || !is_cheap ||
+            mu_request_cost_applies_roles(state, call->credentials, kind, call->request)) {
             return false;
         }
     }
@@ -321,9 +321,12 @@ mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply)
         if (reply->error) {
             mu_api_respond_error(api, waiter.client, reply->error, reply->text);
         } else {
-            mu_api_respond(api, waiter.client,
-                           json_pack("{s:s?, s:s?}", "text", reply->text,
-                                     "revision", reply->revision));
+            /* The result of a commit names only its revision. */
+            bool needs_filter = !reply->revision && reply->text && *reply->text;
+
+            (needs_filter ? mu_api_respond : mu_api_access_tell)(
+                api, waiter.client,
+                json_pack("{s:s?, s:s?}", "text", reply->text, "revision", reply->revision));
         }
         return;
     }

@@ -96,6 +96,19 @@ mu_api_access_client(struct mu_api *api, const struct mu_api_credentials *who)
                                state ? api->host.wall_ms(api->host.context) : 0);
 }
 
+bool
+mu_api_access_prepare(struct mu_api *api, const struct mu_api_credentials *who)
+{
+    struct mu_acl_view *view = &api->access->view;
+
+    if (!api->is_waking && mu_request_cost_is_view_cheap(mu_api_state(api), who)) {
+        view->is_frugal = true;
+        (void)mu_api_access_client(api, who);
+        view->is_frugal = false;
+    }
+    return mu_authorize_is_cached(view, mu_api_state(api), who);
+}
+
 static void
 response_send(struct mu_api *api, const struct mu_api_task *task)
 {
@@ -181,13 +194,18 @@ static bool
 needs_worker(struct mu_api *api, const struct mu_api_task *task)
 {
     const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
-    const struct mu_state *state = mu_api_state(api);
+    const struct mu_acl_view *view;
 
-    return who && mu_api_worker_is_available(api) &&
-           (mu_api_worker_has_output(api, task->client) ||
-            !mu_request_cost_is_view_cheap(state, who) ||
-            (task->text_size > MU_REQUEST_COST_TEXT_SIZE_MAX &&
-             mu_authorize_find_scope(state, who) != MU_AUTHORIZE_ALL));
+    if (!who || !mu_api_worker_is_available(api)) {
+        return false;
+    }
+    if (mu_api_worker_has_output(api, task->client) ||
+        !mu_authorize_is_cached(&api->access->view, mu_api_state(api), who)) {
+        return true;
+    }
+    view = mu_api_access_client(api, who).view;
+    return view && task->text_size > MU_REQUEST_COST_TEXT_SIZE_MAX &&
+           !mu_acl_view_is_clear(view, task->text, task->text_size);
 }
 
 static void

@@ -329,8 +329,10 @@ mu_api_job_changed(struct mu_api *api)
         waiter->client = 0;
         mu_text_format(request, sizeof(request), "{\"request\":\"job-wait\",\"id\":%" PRIu64 "}",
                        waiter->job);
+        api->is_waking = true;
         mu_api_request(api, client, mu_api_access_find(api->access, client), request,
                        strlen(request));
+        api->is_waking = false;
     }
 }
 

@@ -111,6 +111,7 @@ struct mu_api {
     uint32_t waiters_count;
     uint32_t waiters_capacity;
     struct mu_api_job_waiter job_waiters[MU_API_JOB_WAITERS_COUNT];
+    bool is_waking; /* Their requests are being handled again, all in one turn of the loop. */
     struct mu_job_search *job_search; /* For the request that is being handled again. */
     uint64_t *subscribers; /* Clients that get events; on the heap. */
     uint32_t subscribers_count;
@@ -177,6 +178,10 @@ const struct mu_api_credentials *mu_api_access_find(const struct mu_api_access *
 /* Returns what restricts 'who' now; valid until the next text is sent to any client. */
 struct mu_authorize_client mu_api_access_client(struct mu_api *api,
                                                 const struct mu_api_credentials *who);
+
+/* Evaluates the ACLs for 'who' if that is cheap; later workers inherit the result. Returns whether
+ * the event loop may call mu_api_access_client(). */
+bool mu_api_access_prepare(struct mu_api *api, const struct mu_api_credentials *who);
 
 /* Tells a client what it may not, and which rule says so: its own name and roles are
  * no secret from it. */

@@ -38,18 +38,35 @@ mu_authorize_find_scope(const struct mu_state *state, const struct mu_api_creden
     return who->may_change ? MU_AUTHORIZE_ALL : MU_AUTHORIZE_NO_SECRETS;
 }
 
+static struct mu_acl_user
+user_get(const struct mu_api_credentials *who)
+{
+    return who->remote_node[0] ? (struct mu_acl_user){"", ""}
+                               : (struct mu_acl_user){who->user, who->groups ? who->groups : ""};
+}
+
+bool
+mu_authorize_is_cached(const struct mu_acl_view *cache, const struct mu_state *state,
+                       const struct mu_api_credentials *who)
+{
+    const struct mu_acl_user user = user_get(who);
+    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+
+    return scope == MU_AUTHORIZE_ALL ||
+           mu_acl_view_is_current(cache, state, &user, scope == MU_AUTHORIZE_NO_SECRETS);
+}
+
 struct mu_authorize_client
 mu_authorize_client(struct mu_acl_view *cache, const struct mu_state *state,
                     const struct mu_api_credentials *who, int64_t wall_ms)
 {
     struct mu_authorize_client client = {.who = who, .state = state};
-    const struct mu_acl_user user = {who->user, who->groups ? who->groups : ""};
-    const struct mu_acl_user anonymous = {"", ""};
+    const struct mu_acl_user user = user_get(who);
     enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
 
     if (scope != MU_AUTHORIZE_ALL) {
-        client.view = mu_acl_view_make(cache, state, who->remote_node[0] ? &anonymous : &user,
-                                       scope == MU_AUTHORIZE_NO_SECRETS, wall_ms);
+        client.view =
+            mu_acl_view_make(cache, state, &user, scope == MU_AUTHORIZE_NO_SECRETS, wall_ms);
     }
     return client;
 }

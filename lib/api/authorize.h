@@ -44,6 +44,10 @@ struct mu_authorize_client mu_authorize_client(struct mu_acl_view *cache,
                                                const struct mu_api_credentials *who,
                                                int64_t wall_ms);
 
+/* Returns whether mu_authorize_client() would evaluate nothing. */
+bool mu_authorize_is_cached(const struct mu_acl_view *cache, const struct mu_state *state,
+                            const struct mu_api_credentials *who);
+
 /* Returns 0 if the client may send 'request'. Otherwise returns, with a message, -EPERM if
  * its groups forbid it and -EACCES if the ACLs do. */
 MU_NODISCARD int mu_authorize_request(const struct mu_authorize_client *client,

@@ -14,16 +14,20 @@ enum {
     NODES_SIZE_MAX = 64 << 10, /* As JSON. */
     NODE_SIZE = 256,
     ATTRIBUTE_SIZE = 16, /* Without name and value. */
+    HISTORY_ROWS_MAX = 12000,
     JOB_ROWS_MAX = 64,
 };
 
 bool
-mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_credentials *who)
+mu_request_cost_applies_roles(const struct mu_state *state, const struct mu_api_credentials *who,
+                              const struct mu_request_kind *kind, const json_t *request)
 {
-    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+    /* A partial update by a restricted client is refused at once. */
+    bool is_partial = json_string_length(json_object_get(request, "digest")) > 0 &&
+                      json_integer_value(json_object_get(request, "head")) != 0;
 
-    return scope == MU_AUTHORIZE_ALL ||
-           (scope == MU_AUTHORIZE_NO_SECRETS && state->config_xml.size <= CONFIG_SIZE_MAX);
+    return mu_authorize_find_scope(state, who) == MU_AUTHORIZE_BY_ROLES && !is_partial &&
+           (kind->is_change || (kind->cost != MU_COST_FIXED && kind->cost != MU_COST_NODES));
 }
 
 static bool
@@ -40,6 +44,22 @@ are_nodes_small(const struct mu_state *state)
         }
     }
     return size <= NODES_SIZE_MAX;
+}
+
+bool
+mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_credentials *who)
+{
+    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+    size_t rows = 0;
+
+    if (scope != MU_AUTHORIZE_BY_ROLES) {
+        return scope == MU_AUTHORIZE_ALL || state->config_xml.size <= CONFIG_SIZE_MAX;
+    }
+    for (uint32_t i = 0; i < state->node_histories_count; i++) {
+        rows += state->node_histories[i].count;
+    }
+    return state->config_xml.size <= CONFIG_SIZE_MAX && rows <= HISTORY_ROWS_MAX &&
+           are_nodes_small(state);
 }
 
 static bool

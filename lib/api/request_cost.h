@@ -7,7 +7,7 @@
  * The limits aim at half of the budget of 20 ms; cts/bench/requests measures the result. In all
  * functions, 'state' may be null.
  *
- * Invariant: the evaluation of a role is never cheap, because one XPath can take any time. */
+ * Invariant: the event loop runs no XPath of a role in libxml2, where it can take any time. */
 
 #include "api/credentials.h"
 #include "api/request_kind.h"
@@ -17,7 +17,13 @@
 /* The largest JSON text that is cheap to parse or to filter. */
 enum { MU_REQUEST_COST_TEXT_SIZE_MAX = 32 << 10 };
 
-/* For mu_authorize_client(). */
+/* Returns whether a request applies the roles of 'who' to more than the present CIB, which is never
+ * cheap. */
+bool mu_request_cost_applies_roles(const struct mu_state *state,
+                                   const struct mu_api_credentials *who,
+                                   const struct mu_request_kind *kind, const json_t *request);
+
+/* For mu_authorize_client() with a frugal view. */
 bool mu_request_cost_is_view_cheap(const struct mu_state *state,
                                    const struct mu_api_credentials *who);
 

@@ -137,6 +137,7 @@ mu_doc_pattern_find(struct mu_arena *arena, const struct mu_doc_pattern *pattern
         uint32_t next = one->kind == MU_DOC_ELEMENT ? advance(pattern, active, one) : 0;
 
         if (next & matched) {
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
             *mu_vec_add(arena, &found) = one;
         }
         if ((next & ~matched) && one->first) {
@@ -151,6 +152,7 @@ mu_doc_pattern_find(struct mu_arena *arena, const struct mu_doc_pattern *pattern
         }
         one = one->next;
     }
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     *mu_vec_add(arena, &found) = NULL;
     return (struct mu_doc_path){found.items, found.count - 1};
 }

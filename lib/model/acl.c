@@ -354,6 +354,27 @@ mu_acl_list_named(struct mu_arena *arena, const struct mu_doc *cib, const struct
     return is_complete;
 }
 
+uint32_t
+mu_acl_weigh(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
+{
+    const permission_vec permissions = permissions_list(arena, cib, user);
+    uint32_t weight = 0;
+
+    for (size_t i = 0; i < permissions.count; i++) {
+        const char *xpath = mu_doc_get(permissions.items[i].element, "xpath");
+        struct mu_doc_pattern pattern = {0};
+
+        if (weight > UINT16_MAX || (xpath && !mu_doc_pattern_parse(arena, xpath, &pattern))) {
+            return UINT32_MAX;
+        }
+        weight++;
+        for (size_t k = 0; k < pattern.steps.count; k++) {
+            weight += 1 + (uint32_t)pattern.steps.items[k].tests.count;
+        }
+    }
+    return weight;
+}
+
 const struct mu_acl *
 mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib,
             const struct mu_doc *doc, const struct mu_acl_user *user)

@@ -65,6 +65,11 @@ bool mu_acl_list_named(struct mu_arena *arena, const struct mu_doc *cib,
                        const struct mu_acl_user *user, const char *types,
                        struct mu_index *ret_named);
 
+/* Returns a bound for the comparisons that the rules of 'user' make for one element; UINT32_MAX if
+ * there is none. */
+uint32_t mu_acl_weigh(struct mu_arena *arena, const struct mu_doc *cib,
+                      const struct mu_acl_user *user);
+
 /* Returns what the user may do with an element of the document. '*ret_rule' (may be
  * null) says which permission decides; null when none does. */
 enum mu_acl_access mu_acl_get(const struct mu_acl *acl,

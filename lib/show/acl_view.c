@@ -4,11 +4,15 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "doc/doc_pattern.h"
 #include "model/names.h"
 #include "show/acl_status.h"
 #include "show/show.h"
 
 #define ARENA_SIZE_MAX ((size_t)1 << 30)
+
+/* The limits of a frugal view. */
+enum { FRUGAL_WEIGHT_MAX = 256, FRUGAL_OPS_MAX = 800, FRUGAL_STATUS_SIZE_MAX = 384 << 10 };
 
 void
 mu_acl_view_init(struct mu_acl_view *view)
@@ -135,25 +139,48 @@ secrets_collect(struct mu_acl_view *view)
     }
 }
 
-/* Returns false if the status cannot be read. */
+static size_t
+ops_count(const struct mu_status *status)
+{
+    size_t count = status->flights_count;
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        for (uint32_t k = 0; k < status->nodes[i].resources_count; k++) {
+            count += status->nodes[i].resources[k].ops_count;
+        }
+    }
+    return count;
+}
+
+/* Returns false if the status cannot be read, or is too expensive for a frugal view. */
 static bool
 status_add(struct mu_acl_view *view, const char *resource)
 {
-    const struct mu_status *status = mu_state_make_status(view->state, &view->arena);
+    struct mu_arena *arena = &view->arena;
+    const struct mu_status *status;
     struct mu_text_buffer text;
+    struct mu_span xml;
     struct mu_doc *doc;
 
-    mu_text_buffer_init(&text, &view->arena);
-    mu_cib_status_write(
-        mu_acl_status_abridge(&view->arena, status, view->cib, &view->user, resource), 0, &text);
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)text.data, text.length}, &doc, NULL) <
-        0) {
+    if (view->is_frugal && mu_acl_weigh(arena, view->cib, &view->user) > FRUGAL_WEIGHT_MAX) {
+        return false;
+    }
+    status = mu_acl_status_abridge(arena, mu_state_make_status(view->state, arena), view->cib,
+                                   &view->user, resource);
+    if (view->is_frugal && ops_count(status) > FRUGAL_OPS_MAX) {
+        return false;
+    }
+    mu_text_buffer_init(&text, arena);
+    mu_cib_status_write(status, 0, &text);
+    xml = (struct mu_span){(const unsigned char *)text.data, text.length};
+    if ((view->is_frugal && xml.size > FRUGAL_STATUS_SIZE_MAX) ||
+        mu_doc_parse(xml, &doc, NULL) < 0) {
         return false;
     }
     mu_doc_append(mu_doc_edit(view->cib, mu_doc_root(view->cib)),
                   mu_doc_make_copy(view->cib, mu_doc_root(doc)));
     mu_doc_free(doc);
-    return true;
+    return !view->is_frugal || mu_doc_pattern_supports(view->cib);
 }
 
 /* The CIB as the state has it, without the status. */
@@ -199,20 +226,31 @@ mu_acl_view_include(struct mu_acl_view *view, const char *resource)
     }
 }
 
+static uint64_t
+position_get(const struct mu_state *state, bool is_reader)
+{
+    return is_reader ? state->config_index : state->position;
+}
+
+bool
+mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_state *state,
+                       const struct mu_acl_user *user, bool is_reader)
+{
+    return view->is_made && view->is_reader == is_reader && view->state == state &&
+           view->position == position_get(state, is_reader) &&
+           strcmp(view->user.name, user->name) == 0 && strcmp(view->user.groups, user->groups) == 0;
+}
+
 struct mu_acl_view *
 mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
                  const struct mu_acl_user *user, bool is_reader, int64_t wall_ms)
 {
-    uint64_t position = is_reader ? state->config_index : state->position;
-
-    if (view->is_made && view->is_reader == is_reader && view->state == state &&
-        view->position == position && strcmp(view->user.name, user->name) == 0 &&
-        strcmp(view->user.groups, user->groups) == 0) {
+    if (mu_acl_view_is_current(view, state, user, is_reader)) {
         return view->is_asked ? view : NULL;
     }
     view_drop(view);
     view->state = state;
-    view->position = position;
+    view->position = position_get(state, is_reader);
     view->is_reader = is_reader;
     view->user = (struct mu_acl_user){mu_arena_strdup(&view->arena, user->name),
                                       mu_arena_strdup(&view->arena, user->groups)};

@@ -23,6 +23,7 @@
  * or the user is another. */
 struct mu_acl_view {
     struct mu_arena arena;
+    bool is_frugal; /* Set by the owner: a view that would be expensive is left unmade. */
     bool is_made;
     bool is_asked; /* Else there is no limit. */
     bool is_open;  /* All may be seen. */
@@ -52,6 +53,10 @@ void mu_acl_view_done(struct mu_acl_view *view);
 struct mu_acl_view *
 mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
                  const struct mu_acl_user *user, bool is_reader, int64_t wall_ms);
+
+/* Returns whether mu_acl_view_make() would only reuse 'view'. */
+bool mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_state *state,
+                            const struct mu_acl_user *user, bool is_reader);
 
 /* Adds the history of 'resource' on every node to 'view->cib'. */
 void mu_acl_view_include(struct mu_acl_view *view, const char *resource);
