@@ -37,7 +37,7 @@ static const struct mu_request_kind kinds[] = {
      .cost = MU_COST_CLUSTER,
      .fields = {{"status", MU_API_FLAG, false}}},
     {.name = "revisions"},
-    {.name = "writers"},
+    {.name = "writers", .cost = MU_COST_CONFIG},
     {.name = "revision",
      .cost = MU_COST_UNKNOWN,
      .is_whole = true,
