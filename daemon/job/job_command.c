@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "model/agent_env.h"
 #include "sys/atomic_file.h"
+#include "sys/id_calls.h"
 #include "sys/spawn.h"
 
 #define OOM_SCORE "500" /* Of 1000: services stay when memory runs out. */
@@ -221,9 +222,9 @@ user_become(const struct mu_job_session *session)
     /* The wrappers of the C library would signal the threads of the supervisor. Its memory must
      * not be the user's to open in /proc, whatever fs.suid_dumpable says. */
     return geteuid() != 0 ||
-           (syscall(SYS_setgroups, session->groups_count, session->groups) == 0 &&
-            syscall(SYS_setresgid, session->gid, session->gid, session->gid) == 0 &&
-            syscall(SYS_setresuid, session->uid, session->uid, session->uid) == 0 &&
+           (syscall(MU_SYS_SETGROUPS, session->groups_count, session->groups) == 0 &&
+            syscall(MU_SYS_SETRESGID, session->gid, session->gid, session->gid) == 0 &&
+            syscall(MU_SYS_SETRESUID, session->uid, session->uid, session->uid) == 0 &&
             prctl(PR_SET_DUMPABLE, 0) == 0);
 }
 

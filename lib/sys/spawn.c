@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/id_calls.h"
 
 enum {
     STACK_SIZE = 64 << 10,
@@ -88,9 +89,9 @@ fds_close(unsigned first, unsigned last)
 SHARES_MEMORY static bool
 user_switch(const struct mu_spawn_user *user)
 {
-    return syscall(SYS_setgroups, 1, &user->gid) == 0 &&
-           syscall(SYS_setresgid, user->gid, user->gid, user->gid) == 0 &&
-           syscall(SYS_setresuid, user->uid, user->uid, user->uid) == 0;
+    return syscall(MU_SYS_SETGROUPS, 1, &user->gid) == 0 &&
+           syscall(MU_SYS_SETRESGID, user->gid, user->gid, user->gid) == 0 &&
+           syscall(MU_SYS_SETRESUID, user->uid, user->uid, user->uid) == 0;
 }
 
 SHARES_MEMORY static int
