@@ -3,6 +3,7 @@
 """A real systemd, booted in a container over a copy of this machine: units as
 resources, and musterd as a service of its own unit file."""
 
+import concurrent.futures
 import contextlib
 import glob
 import json
@@ -39,6 +40,10 @@ UNITS = {
                  "-c 'sleep 1; systemd-notify --ready; exec sleep 100000'\n",
     "test-fails": "[Service]\nType=oneshot\nExecStart=/bin/false\n",
     "test-lost": "[Service]\nType=exec\nExecStart=/nowhere\nTimeoutStopSec=150\n",
+    "test-gated": "[Service]\nExecStart=/bin/sleep 100000\n"
+                  "ExecStartPre=/bin/sh -c 'while [ -e /run/hold-start ]; do sleep 0.1; done'\n"
+                  "ExecStop=/bin/sh -c 'while [ -e /run/hold-stop ]; do sleep 0.1; done'\n",
+    "test-after": "[Unit]\nAfter=test-gated.service\n[Service]\nExecStart=/bin/sleep 100000\n",
     # Longer than the 20 s that other resources get, shorter than systemd's 90 s.
     "test-lingers": "[Service]\nExecStart=/bin/sleep 100000\n"
                     "ExecStop=/bin/sh -c 'sleep 22; touch /run/stopped-cleanly'\n",
@@ -348,6 +353,56 @@ class Systemd(unittest.TestCase):
             process.stdout.close()
         self.assertIn("test-good monitor end 0 rc 7", rest)
 
+    @contextlib.contextmanager
+    def holding(self, verb):
+        """Blocks the start or the stop of test-gated; yields a pool for concurrent steps."""
+        self.machine.run(f"touch /run/hold-{verb}")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            try:
+                yield pool
+            finally:
+                self.machine.run(f"rm /run/hold-{verb}")
+
+    def test_a_canceled_job_is_repeated(self):
+        self.units("test-gated:stop")
+        for verb, other, state in (("start", "stop", "active"), ("stop", "restart", "inactive")):
+            with self.holding(verb) as pool:
+                results = pool.submit(self.units, f"test-gated:{verb}")
+                self.machine.wait(f"systemctl list-jobs test-gated.service | grep -w {verb}", verb)
+                self.machine.run(f"systemctl --no-block {other} test-gated")
+            self.assertEqual(results.result()[f"test-gated {verb}"], (0, 0, ""))
+            self.assertEqual(self.machine.run("systemctl show -P ActiveState test-gated"), state)
+
+    def test_a_restart_that_waits_for_another_unit_is_no_failure(self):
+        self.units("test-gated:start", "test-after:start")
+        with self.holding("start") as pool:
+            self.machine.run("systemctl --no-block restart test-gated test-after")
+            self.machine.wait("systemctl is-active test-after | grep -x inactive", "it waits")
+            results = pool.submit(self.units, "test-after:monitor")
+            concurrent.futures.wait([results], timeout=1)
+        self.assertEqual(results.result()["test-after monitor"], (0, 0, ""))
+
+    def test_podman_scopes_outlast_the_daemons(self):
+        if not self.has_daemon:
+            self.skipTest("musterd is not built")
+        for scope in ("libpod-1f.scope", "libpod-conmon-1f.scope"):
+            before = self.machine.run(f"systemd-run -q --wait --pipe systemd-run -q --scope "
+                                      f"--unit {scope} systemctl show -P Before {scope}")
+            self.assertLessEqual({"musterd.service", "muster-remoted.service"}, set(before.split()))
+
+    def check_drop_in(self):
+        """All users can read it, and it exempts the unit from needrestart."""
+        run = self.machine.run
+        self.assertEqual(run("cd /run/systemd/system/test-good.service.d; stat -c %a . *").split(),
+                         ["755", "644"])
+        rules = run("perl -le 'do $_ for </etc/needrestart/conf.d/muster*.conf>; "
+                    "$rules = $nrconf{override_rc}; for $unit (@ARGV) { print $unit if "
+                    "grep { $unit =~ /$_/ && !$rules->{$_} } keys %$rules }' "
+                    "$(ls /lib/systemd/system) test-good.service test-lingers.service")
+        self.assertEqual(set(rules.replace(".service", "").split()) - {"corosync-qdevice"},
+                         {"corosync", "musterd", "muster-guard", "muster-remoted",
+                          "muster-witness", "test-good"})
+
     def check_unit_settings(self):
         """configure, verify and check read the unit's own settings."""
         run = self.machine.run
@@ -400,6 +455,7 @@ class Systemd(unittest.TestCase):
         first = run("systemctl show -p MainPID --value test-good")
 
         self.check_unit_settings()
+        self.check_drop_in()
 
         # Long before the next monitor is due:
         run("systemctl kill -s KILL test-good")

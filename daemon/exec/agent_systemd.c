@@ -20,6 +20,7 @@
 enum {
     RETRY_MS = 250,   /* Between two looks at something that changes. */
     PATIENCE_MS = 10, /* Before a reload, for others who want one. */
+    REVIVALS_MAX = 3, /* More than that is no coincidence, but a trigger. */
     PATH_SIZE = 512,
     STATE_SIZE = 32,
 };
@@ -75,6 +76,8 @@ struct mu_agent_systemd_op {
     char load_state[STATE_SIZE];
     char active_state[STATE_SIZE];
     char sub_state[STATE_SIZE];
+    uint32_t queued_job;        /* The unit's job, of any client; 0: none. */
+    unsigned revivals_count;    /* How often it was active after a stop. */
     bool is_urged;              /* The job was told not to wait. */
     int is_outdated;            /* Its files are newer than what systemd has
                                    read; an int for sd-bus. */
@@ -303,6 +306,15 @@ on_job_removed(sd_bus_message *message, void *user, sd_bus_error *error)
             op_step_soon(op, STEP_JUDGE, 0);
             continue;
         }
+        /* The job of another client has replaced ours; the unit has not failed. */
+        if (strcmp(result, "canceled") == 0) {
+            mu_log(MU_TRACE_WARNING,
+                   "another request to systemd has canceled the cluster's job "
+                   "for unit \"%s\"; repeating the job",
+                   op->unit);
+            op_step_soon(op, STEP_BEGIN, RETRY_MS);
+            continue;
+        }
         op_reason(op,
                   "systemd's job for %s ended with \"%s\": see "
                   "journalctl -u %s",
@@ -481,6 +493,8 @@ states_read(struct mu_agent_systemd_op *op, sd_bus_message *message)
             }
         } else if (rc >= 0 && strcmp(name, "NeedDaemonReload") == 0) {
             rc = sd_bus_message_read(message, "v", "b", &op->is_outdated);
+        } else if (rc >= 0 && strcmp(name, "Job") == 0) {
+            rc = sd_bus_message_read(message, "v", "(uo)", &op->queued_job, &value);
         } else if (rc >= 0) {
             rc = sd_bus_message_skip(message, "v");
         }
@@ -528,7 +542,15 @@ states_judge(struct mu_agent_systemd_op *op)
                       strcmp(op->active_state, "deactivating") == 0) &&
                      strcmp(op->sub_state, "auto-restart") != 0;
 
-    if (is_moving) {
+    /* A restart has followed the stop. Its job might wait for this daemon to
+     * exit, so it is replaced instead of awaited. */
+    if (op->verb == VERB_STOP && op->step == STEP_JUDGE &&
+        (op->queued_job != 0 || (is_running && op->revivals_count++ < REVIVALS_MAX))) {
+        op_step_soon(op, STEP_JOB, RETRY_MS);
+        return;
+    }
+    /* During a restart, a unit is inactive while its job waits for other units. */
+    if (is_moving || (op->verb != VERB_STOP && !is_running && op->queued_job != 0)) {
         op_step_soon(op, op->step, RETRY_MS);
         return;
     }

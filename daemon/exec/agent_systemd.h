@@ -13,7 +13,7 @@
  *
  * Knows nothing of turns and deadlines: exec.c has them. A bus that goes away
  * is connected to again; operations that it took along are tried again until
- * their owner gives them up. */
+ * their owner gives them up. So is a job that another client has canceled. */
 
 #include <stdbool.h>
 #include <stdint.h>

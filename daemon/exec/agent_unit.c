@@ -15,6 +15,7 @@
 
 enum { PATH_SIZE = 512, TEXT_SIZE = 256, QUERY_MS_MAX = 300 };
 
+/* daemon/needrestart/muster.conf finds the units of the cluster by this name. */
 static const char drop_in_name[] = "50-muster.conf";
 
 bool
@@ -81,6 +82,8 @@ file_write(const char *path, const char *text)
     if (!file) {
         return -errno;
     }
+    /* Whatever the umask: systemd warns of a file that not all users can read. */
+    (void)fchmod(fileno(file), 0644);
     rc = fputs(text, file);
     if (fclose(file) != 0 || rc < 0) {
         return -EIO;
@@ -102,7 +105,9 @@ mu_agent_unit_take(const char *folder, const char *unit)
     if (!mu_text_format(path, sizeof(path), "%s/%s.d", folder, unit)) {
         return -ENAMETOOLONG;
     }
-    if (mkdir(path, 0755) < 0 && errno != EEXIST) {
+    if (mkdir(path, 0755) == 0) {
+        (void)chmod(path, 0755);
+    } else if (errno != EEXIST) {
         return -errno;
     }
     if (!mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit,
