@@ -20,7 +20,7 @@ bundle db docker image={image.NAME} replicas=2 promoted-max=1 \\
     storage storage-mapping source-dir-root=/srv/db target-dir=/data \\
     primitive state
 """
-# On a busy machine, a container needs more than the default 20 s to start.
+# On a busy machine, an operation in a container needs more than the default 20 s.
 PATIENCE = ("configure", "op_defaults", f"timeout={DEADLINE_S}s")
 
 

@@ -240,7 +240,7 @@ START_TEST(operations_have_their_values)
     params = resolve("web", "monitor", 0); /* As with Pacemaker: no name. */
     ck_assert_ptr_null(find(params.meta, params.meta_count, "name"));
     params = resolve("web", "start", 0);
-    ck_assert_int_eq(params.timeout_ms, 20000);
+    ck_assert_int_eq(params.timeout_ms, 40000); /* As the agent advises. */
     ck_assert_int_eq(params.start_delay_ms, 2000);
     ck_assert_str_eq(find(params.meta, params.meta_count, "record_pending"),
                      "true");
@@ -253,7 +253,7 @@ START_TEST(operations_have_their_values)
 END_TEST
 
 /* A probe gets the time of the most frequent monitor, fence devices theirs by
- * a parameter, and everything else the documented twenty seconds. */
+ * a parameter, and everything else its agent's advice or twenty seconds. */
 START_TEST(timeouts_have_their_special_cases)
 {
     configure(WEB "<primitive id='ipmi' class='stonith' type='x'>"
@@ -262,7 +262,7 @@ START_TEST(timeouts_have_their_special_cases)
                       "77s") "</instance_attributes></primitive>",
               "");
     ck_assert_int_eq(resolve("web", "monitor", 0).timeout_ms, 30000);
-    ck_assert_int_eq(resolve("web", "stop", 0).timeout_ms, 20000);
+    ck_assert_int_eq(resolve("web", "stop", 0).timeout_ms, 60000);
     ck_assert_int_eq(resolve("ipmi", "start", 0).timeout_ms, 77000);
     ck_assert_int_eq(resolve("ipmi", "monitor", 0).timeout_ms, 77000);
     ck_assert_int_eq(resolve("ipmi", "stop", 0).timeout_ms, 20000);
@@ -286,19 +286,54 @@ START_TEST(what_was_removed_gets_the_time_of_the_defaults)
                   PAIR("d21", "timeout", "40s") "</meta_attributes>"
                   "</op_defaults>");
     ck_assert_int_eq(
-        mu_params_timeout_default_ms(snapshot->config, &input, NULL), 150000);
+        mu_params_timeout_default_ms(snapshot->config, &input, true, NULL), 150000);
     input.op_name = "monitor";
     ck_assert_int_eq(
-        mu_params_timeout_default_ms(snapshot->config, &input, NULL), 40000);
+        mu_params_timeout_default_ms(snapshot->config, &input, true, NULL), 40000);
     configure("", "");
     ck_assert_int_eq(
-        mu_params_timeout_default_ms(snapshot->config, &input, NULL), 20000);
+        mu_params_timeout_default_ms(snapshot->config, &input, true, NULL), 20000);
     input.agent_class = "systemd";
     ck_assert_int_eq(
-        mu_params_timeout_default_ms(snapshot->config, &input, NULL), 20000);
+        mu_params_timeout_default_ms(snapshot->config, &input, true, NULL), 20000);
     input.op_name = "stop";
     ck_assert_int_eq(
-        mu_params_timeout_default_ms(snapshot->config, &input, NULL), 100000);
+        mu_params_timeout_default_ms(snapshot->config, &input, true, NULL), 100000);
+}
+END_TEST
+
+#define BUNDLE                                                                                     \
+    "<bundle id='b'><podman image='i'/><network control-port='3122'/>"                             \
+    "<primitive id='fs' class='ocf' provider='heartbeat' type='Filesystem'><operations>"           \
+    "<op id='o' name='start' interval='0' timeout='7s'/></operations></primitive></bundle>"
+
+START_TEST(the_default_timeout_is_the_advice_of_the_agent)
+{
+    const struct mu_rule_input removed = {.agent_class = "ocf",
+                                          .agent_provider = "heartbeat",
+                                          .agent_type = "podman",
+                                          .op_name = "stop"};
+    char digests[2][MU_DIGEST_TEXT_SIZE];
+    struct mu_params monitor;
+
+    configure(BUNDLE, "");
+    ck_assert_int_eq(resolve("b-podman-0", "stop", 0).timeout_ms, 90000);
+    ck_assert_int_eq(resolve("b-podman-0", "monitor", 0).timeout_ms, 30000);
+    ck_assert_int_eq(resolve("b-0", "start", 0).timeout_ms, 60000);
+    ck_assert_int_eq(resolve("fs", "stop", 0).timeout_ms, 60000);
+    ck_assert_int_eq(resolve("fs", "start", 0).timeout_ms, 7000);
+    ck_assert_int_eq(mu_params_timeout_default_ms(snapshot->config, &removed, true, NULL), 90000);
+    monitor = resolve("b-podman-0", "monitor", 60000);
+    ck_assert_int_eq(monitor.timeout_ms, 30000);
+    mu_params_digest(&monitor, digests[0]);
+
+    configure(BUNDLE, "<op_defaults><meta_attributes id='d'>" PAIR("d1", "timeout", "20s")
+                      "</meta_attributes></op_defaults>");
+    ck_assert_int_eq(resolve("b-podman-0", "stop", 0).timeout_ms, 20000);
+    ck_assert_int_eq(mu_params_timeout_default_ms(snapshot->config, &removed, true, NULL), 20000);
+    monitor = resolve("b-podman-0", "monitor", 60000);
+    mu_params_digest(&monitor, digests[1]);
+    ck_assert_str_eq(digests[0], digests[1]);
 }
 END_TEST
 
@@ -809,6 +844,7 @@ main(void)
     tcase_add_test(tcase, operations_have_their_values);
     tcase_add_test(tcase, timeouts_have_their_special_cases);
     tcase_add_test(tcase, what_was_removed_gets_the_time_of_the_defaults);
+    tcase_add_test(tcase, the_default_timeout_is_the_advice_of_the_agent);
     tcase_add_test(tcase, doubled_recurring_operations_are_disabled);
     tcase_add_test(tcase, recurring_operations_have_an_origin);
     tcase_add_test(tcase, meta_attributes_are_inherited);

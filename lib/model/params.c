@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/advice.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/rule_date.h"
@@ -289,6 +290,30 @@ timeout_find(const struct resolver *resolver, const struct picks *picks)
     return text ? text : picks_find(picks, "timeout");
 }
 
+static int64_t
+timeout_extension_ms(const struct mu_rule_input *input)
+{
+    int64_t advised_ms = mu_advice_timeout_ms(input);
+
+    return advised_ms > 0 ? advised_ms - TIMEOUT_DEFAULT_MS : 0;
+}
+
+static void
+timeout_resolve(const struct resolver *resolver, const struct picks *picks)
+{
+    struct mu_params *params = resolver->params;
+
+    params->timeout_ms =
+        timeout_read(resolver->context->config, timeout_find(resolver, picks), 0);
+    params->is_timeout_set = params->timeout_ms > 0;
+    if (!params->is_timeout_set) {
+        params->extension_ms = timeout_extension_ms(picks->input);
+        params->timeout_ms =
+            timeout_builtin_ms(resolver->resource->class_name, resolver->op_name) +
+            params->extension_ms;
+    }
+}
+
 /* Recurring operations with an origin run at whole intervals after it. */
 static int64_t
 origin_delay(const struct resolver *resolver, const char *origin)
@@ -322,9 +347,7 @@ op_values_read(struct resolver *resolver, const struct picks *picks)
     const char *delay = picks_find(picks, "start-delay");
     const char *origin = picks_find(picks, "interval-origin");
 
-    params->timeout_ms = timeout_read(
-        resolver->context->config, timeout_find(resolver, picks),
-        timeout_builtin_ms(resolver->resource->class_name, resolver->op_name));
+    timeout_resolve(resolver, picks);
     if (on_fail) {
         (void)mu_names_parse_on_fail(on_fail, &params->on_fail);
     }
@@ -521,11 +544,12 @@ mu_params_resolve_values(struct mu_arena *arena,
 int64_t
 mu_params_timeout_default_ms(const struct mu_config *config,
                              const struct mu_rule_input *input,
-                             struct mu_instant *next)
+                             bool is_advised, struct mu_instant *next)
 {
     return timeout_read(
         config, mu_config_lookup(&config->op_defaults, "timeout", input, next),
-        timeout_builtin_ms(input->agent_class, input->op_name));
+        timeout_builtin_ms(input->agent_class, input->op_name) +
+            (is_advised ? timeout_extension_ms(input) : 0));
 }
 
 const char *

@@ -40,6 +40,10 @@ struct mu_params {
     uint32_t meta_count;
     int64_t interval_ms;
     int64_t timeout_ms;
+    int64_t extension_ms;   /* The part of it that is due to advice.h. Digests
+                               omit it, to match those of Pacemaker and of
+                               older releases. */
+    bool is_timeout_set;    /* The configuration sets the timeout. */
     int64_t start_delay_ms; /* interval-origin included. */
     bool has_origin;        /* It comes from there. */
     enum mu_on_fail on_fail;
@@ -68,10 +72,10 @@ void mu_params_resolve_values(struct mu_arena *arena,
 /* Returns the time that an operation on a removed resource gets: it has no
  * configuration of its own any more, but op_defaults hold for it, too. 'input'
  * tells the agent and the operation for their rules; '*next' as in
- * mu_rule_is_true(). */
+ * mu_rule_is_true(). With 'is_advised', the default is that of advice.h. */
 int64_t mu_params_timeout_default_ms(const struct mu_config *config,
                                      const struct mu_rule_input *input,
-                                     struct mu_instant *next);
+                                     bool is_advised, struct mu_instant *next);
 
 /* Returns a warning if the stop timeout of the resource is below 'unit_ms', the
  * TimeoutStopSec of its systemd unit, and sets '*ret_remedy'; otherwise null.

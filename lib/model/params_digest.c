@@ -87,7 +87,7 @@ digest_make(const struct mu_params *params, const struct selection *selection,
     mu_text_buffer_init_at(&text, &arena, space, sizeof(space));
     if (owes_timeout) {
         (void)mu_text_format(timeout, sizeof(timeout), "%lld",
-                             (long long)params->timeout_ms);
+                             (long long)(params->timeout_ms - params->extension_ms));
     }
     mu_text_buffer_append(&text, " <parameters", strlen(" <parameters"));
     for (uint32_t i = 0; i < params->params_count; i++) {

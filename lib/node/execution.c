@@ -174,6 +174,13 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     run.request.agent_class = mu_names_agent_class(flight->agent.class_name);
     run.request.provider = *flight->agent.provider ? flight->agent.provider : NULL;
     run.request.type = flight->agent.type;
+    if (run.request.timeout_ms != flight->timeout_ms && !run.is_removed) {
+        /* Agents pace themselves by it, and an older coordinator has other defaults. */
+        const struct mu_pair timeout = {
+            "timeout", mu_text_make(&core->scratch, "%lld", (long long)flight->timeout_ms)};
+
+        mu_agents_add_meta(core, &run, &timeout, 1);
+    }
     run.request.timeout_ms = flight->timeout_ms;
     mu_agents_add_meta(core, &run, flight->meta, flight->meta_count);
     if (!is_probed) {

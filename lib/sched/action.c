@@ -425,7 +425,9 @@ mu_action_timeout_removed(struct mu_sched *sched,
                                         .op_interval_ms = interval_ms};
 
     mu_assert(resource->config == MU_STATE_NONE);
+    /* The timeout of a recurring operation only serves its digest. */
     return mu_params_timeout_default_ms(sched->config, &input,
+                                        interval_ms == 0 && !(sched->flags & MU_SCHED_BARE),
                                         &sched->next_change);
 }
 
@@ -460,7 +462,8 @@ timing_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     params = mu_action_params(sched, action->resource, action->node,
                               out->op.name, out->op.interval_ms);
     params = mu_bundle_params(sched, action->resource, params);
-    out->timeout_ms = params->timeout_ms;
+    out->timeout_ms =
+        params->timeout_ms - (sched->flags & MU_SCHED_BARE ? params->extension_ms : 0);
     out->start_delay_ms = params->has_origin ? 0 : params->start_delay_ms;
     out->params = params->params;
     out->params_count = params->params_count;

@@ -203,7 +203,8 @@ mu_pcmk_digest_run(struct mu_pcmk_look *look)
     pairs_merge(look->arena, &all, params.params, params.params_count);
     params.params = all.all.items;
     params.params_count = (uint32_t)all.all.count;
-    params.timeout_ms = override_ms(look, timeout_name, params.timeout_ms);
+    params.timeout_ms = override_ms(look, timeout_name, params.timeout_ms - params.extension_ms);
+    params.extension_ms = 0;
     for (size_t i = 0; i < (last && last->digest_restart ? 3U : 2U); i++) {
         *mu_vec_add(look->arena, &list.items) =
             digest_make(look, &digests[i], &params);
