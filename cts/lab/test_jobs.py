@@ -113,8 +113,6 @@ class BadInput(JobTest):
         for text, *words in (
                 ("memory=4G", "--need", "memory=2X"), ("memory=4G", "--need", "memory=4294967296"),
                 ("positive integer", "--need", "cpu=0.5"),
-                ("use --need memory=", "--need", "mem=5"),
-                ('queue "nigth" not found', "--queue", "nigth"),
                 ("takes one value", "--node", "node1", "--node", "node2"),
                 ("one other range", "--array", "1,3"), ("one other range", "--array", "5-1"),
                 ("a number from", "--priority", "5000000000"),
@@ -127,6 +125,8 @@ class BadInput(JobTest):
             self.refused(text, "job", "submit", *words, "--", "true")
         self.refused("single tasks can only", "job", "hold", "1.1")
         for text, *words in (('did you mean "node1"', "--node", "nod1"),
+                             ("use --need memory=", "--need", "mem=5"),
+                             ('queue "nigth" not found', "--queue", "nigth"),
                              ('resource "wbe" not found', "--with", "wbe"),
                              ("the largest node, has only", "--need", "memory=900T"),
                              ("node2 has only", "--need", "cpu=9999", "--node", "node2"),

@@ -5,11 +5,9 @@
 #include <string.h>
 
 #include "api/job_request.h"
-#include "base/text.h"
 #include "job/spec.h"
 #include "job/totals.h"
 #include "model/config_bundle.h"
-#include "model/names.h"
 #include "replica/feature.h"
 #include "replica/state.h"
 
@@ -59,70 +57,6 @@ mu_job_request_refuse_level(const struct mu_state *state, const char *option, st
     return -EOPNOTSUPP;
 }
 
-static bool
-blocks_have(const struct mu_config_blocks *blocks, const char *name)
-{
-    for (uint32_t i = 0; i < blocks->count; i++) {
-        for (uint32_t k = 0; k < blocks->blocks[i].pairs_count; k++) {
-            if (strcmp(blocks->blocks[i].pairs[k].name, name) == 0) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/* A job in a queue that does not exist would run without the limits that were meant. */
-static int
-queue_check(const struct mu_config *config, const struct mu_job *job, struct mu_arena *scratch,
-            struct mu_errbuf *err)
-{
-    if (!*job->queue ||
-        blocks_have(&config->properties, mu_text_make(scratch, "job-queue-%s", job->queue))) {
-        return 0;
-    }
-    mu_errbuf_set(err,
-                  "queue \"%.64s\" not found; run \"muster job queues\" to list the queues, or "
-                  "create it with \"muster configure property job-queue-%.64s=at-once=4\"",
-                  job->queue, job->queue);
-    return -ENOENT;
-}
-
-/* Returns the built-in capacity that 'name' is presumably a mistake for, or null. */
-static const char *
-need_meant(const char *name)
-{
-    static const struct mu_pair others[] = {
-        {"cpu", "cpu"},       {"cpus", "cpu"},   {"core", "cpu"},   {"cores", "cpu"},
-        {"ncpus", "cpu"},     {"mem", "memory"}, {"ram", "memory"}, {"memory", "memory"}};
-
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        if (mu_text_casecmp(name, others[i].name) == 0) {
-            return strcmp(name, others[i].value) == 0 ? NULL : others[i].value;
-        }
-    }
-    return mu_names_distance(name, "memory", 2) < 2 ? "memory" : NULL;
-}
-
-/* Any other name might be defined later, and the job waits for that. */
-static int
-needs_check(const struct mu_config *config, const struct mu_job *job, struct mu_errbuf *err)
-{
-    for (uint32_t i = 0; i < job->needs_count; i++) {
-        const char *meant = need_meant(job->needs[i].name);
-
-        for (uint32_t k = 0; meant && k < config->nodes_count; k++) {
-            meant = blocks_have(&config->nodes[k].utilization, job->needs[i].name) ? NULL : meant;
-        }
-        if (meant) {
-            mu_errbuf_set(err, "no node has the capacity \"%s\"; use --need %s=AMOUNT",
-                          job->needs[i].name, meant);
-            return -ENOENT;
-        }
-    }
-    return 0;
-}
-
 /* Such a job would wait for ever. */
 static int
 bundle_check(const struct mu_config *config, const struct mu_job *job, struct mu_errbuf *err)
@@ -147,24 +81,15 @@ bundle_check(const struct mu_config *config, const struct mu_job *job, struct mu
 }
 
 static int
-submission_check(const struct mu_state *state, const struct mu_job *job, struct mu_arena *scratch,
-                 struct mu_errbuf *err)
+submission_check(const struct mu_state *state, const struct mu_job *job, struct mu_errbuf *err)
 {
-    int r;
-
     if (!*job->series && job->begin_by_ms != 0 &&
         job->begin_by_ms < state->wall_ms - CLOCK_SKEW_MS) {
         mu_errbuf_set(err, "the job could never start: its deadline has passed; expected a time "
                            "in the future, in milliseconds since 1970");
         return -EINVAL;
     }
-    if (!state->config) {
-        return 0;
-    }
-    /* A schedule outlives its queue, and must not fall silent with it. */
-    r = *job->series ? 0 : queue_check(state->config, job, scratch, err);
-    r = r < 0 ? r : bundle_check(state->config, job, err);
-    return r < 0 ? r : needs_check(state->config, job, err);
+    return state->config ? bundle_check(state->config, job, err) : 0;
 }
 
 /* Whether options record something of a job that release 0.2 could run as well. Other jobs
@@ -201,7 +126,7 @@ mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentia
     bool is_submission = entry->type == MU_JOB_ENTRY_SUBMIT;
     bool has_level = mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
     const struct mu_job *limited = credentials->uid != 0 ? job_opened(state, entry) : NULL;
-    int r = is_submission ? submission_check(state, &entry->job, scratch, err) : 0;
+    int r = is_submission ? submission_check(state, &entry->job, err) : 0;
 
     if (entry->has_options && !has_level) {
         return mu_job_request_refuse_level(state, option_name(entry, scratch), err);

@@ -197,7 +197,13 @@ exchange(json_t *request)
 json_t *
 mu_client_try(const char *name)
 {
-    json_t *answer = exchange(json_pack("{s:s}", "request", name));
+    return mu_client_try_request(json_pack("{s:s}", "request", name));
+}
+
+json_t *
+mu_client_try_request(json_t *request)
+{
+    json_t *answer = exchange(request);
     json_t *result = json_incref(json_object_get(answer, "result"));
 
     json_decref(answer);

@@ -7,6 +7,7 @@
 #include "doc/doc.h"
 #include "job/job.h"
 #include "model/config.h"
+#include "model/names.h"
 #include "model/rule.h"
 #include "show/loads.h"
 #include "tools/common/client.h"
@@ -84,12 +85,27 @@ capacity_of(const struct mu_config_node *node, const struct mu_loads *loads, con
     return 0;
 }
 
+/* Returns the built-in capacity that 'name' is presumably a mistake for, or null. */
+static const char *
+need_meant(const char *name)
+{
+    static const struct mu_pair others[] = {
+        {"cpu", "cpu"},       {"cpus", "cpu"},   {"core", "cpu"},   {"cores", "cpu"},
+        {"ncpus", "cpu"},     {"mem", "memory"}, {"ram", "memory"}, {"memory", "memory"}};
+
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        if (mu_text_casecmp(name, others[i].name) == 0) {
+            return strcmp(name, others[i].value) == 0 ? NULL : others[i].value;
+        }
+    }
+    return mu_names_distance(name, "memory", 2) < 2 ? "memory" : NULL;
+}
+
 /* 'only' is the node that the job is bound to, or null. A node of unknown size might do. */
 static void
 need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
           struct mu_job_need need)
 {
-    const char *unit = strcmp(need.name, "memory") == 0 ? " MiB" : "";
     const char *largest = NULL;
     int64_t most = -1;
 
@@ -108,17 +124,22 @@ need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
             largest = node->name;
         }
     }
-    if (most == 0 && !only) {
+    if (most == 0 && !only && need_meant(need.name)) {
+        mu_tool_warn(tool,
+                     "no node has the capacity \"%s\", so the job waits; define it, or cancel the "
+                     "job and use --need %s=AMOUNT",
+                     need.name, need_meant(need.name));
+    } else if (most == 0 && !only) {
         mu_tool_warn(tool,
                      "no node has the capacity \"%s\"; the job waits until you run \"muster node "
                      "utilization NODE set %s AMOUNT\"",
                      need.name, need.name);
     } else if (largest) {
         mu_tool_warn(tool,
-                     "the job needs %s=%d%s, but %s%s has only %lld%s; it waits until you add "
+                     "the job needs %s=%d, but %s%s has only %lld; it waits until you add "
                      "capacity, or cancel it and submit it with a smaller --need",
-                     need.name, need.amount, unit, largest, only ? "" : ", the largest node,",
-                     (long long)most, unit);
+                     need.name, need.amount, largest, only ? "" : ", the largest node,",
+                     (long long)most);
     }
 }
 
@@ -149,6 +170,23 @@ needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
     json_decref(cib);
 }
 
+/* An empty page of jobs has the queues, also for users who cannot read the configuration. */
+static void
+queue_warn(struct mu_tool *tool, const char *queue)
+{
+    json_t *jobs = mu_client_try_request(
+        json_pack("{s:s, s:I}", "request", "jobs", "above", (json_int_t)INT64_MAX));
+    const json_t *queues = json_object_get(jobs, "queues");
+
+    if (queues && !is_listed(queues, "name", queue)) {
+        mu_tool_warn(tool,
+                     "queue \"%s\" not found%s, so it has no limits; to set some, run \"muster "
+                     "configure property job-queue-%s=at-once=4\"",
+                     queue, hint(tool, queues, "name", queue), queue);
+    }
+    json_decref(jobs);
+}
+
 void
 mu_job_names_warn(struct mu_tool *tool, json_t *job)
 {
@@ -158,6 +196,9 @@ mu_job_names_warn(struct mu_tool *tool, json_t *job)
 
     if (node || resource) {
         places_warn(tool, node, resource);
+    }
+    if (mu_field_text(job, "queue")) {
+        queue_warn(tool, mu_field_text(job, "queue"));
     }
     if (json_object_size(needs) > 0) {
         needs_warn(tool, needs, node);
