@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "daemon/job/job_rlimit.h"
 #include "sys/atomic_file.h"
 
 #define SERVICE "muster-job"
@@ -128,6 +129,7 @@ session_start(struct mu_job_session *session)
             session->is_supervisor_timed = true;
         }
     }
+    mu_job_rlimit_restore(session, before);
     session->niceness = getpriority(PRIO_PROCESS, 0);
     (void)setpriority(PRIO_PROCESS, 0, niceness);
     return rc;
