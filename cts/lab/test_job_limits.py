@@ -24,7 +24,6 @@ class Limits(LabTest):
     @classmethod
     def prepare_lab(cls):
         cls.lab.muster("node1", "configure", "property", "stonith-enabled=false")
-        cls.lab.muster("node1", "node", "utilization", "node1", "set", "memory", "1000")
         cls.lab.muster("node1", "node", "utilization", "node1", "set", "cpu", "2")
         cls.lab.shell("node1", "useradd -d /tmp ann; useradd -d /tmp -e 2001-01-01 gone; "
                       "echo 'ann - nofile 77' >>/etc/security/limits.conf")
@@ -45,10 +44,38 @@ class Limits(LabTest):
     def test_declared_memory_is_a_limit(self):
         self.require_cgroups()
         command = ["--", "dd", "if=/dev/zero", "of=/dev/null", "bs=60M", "count=1"]
-        status, _, shown = self.finish("--need", "memory=10", *command)
-        self.assertNotEqual(status, 0)
-        self.assertIn("out of memory: the job declares 10 MiB", shown)
+        declare = ["node", "utilization", "node1", "set", "memory"]
         self.assertEqual(self.finish("--need", "memory=100", *command)[0], 0)
+        for capacity, need in ((0, "10"), (self.load()["memory_total_mib"], "10"), (64, "10M")):
+            if capacity:
+                self.good(*declare, str(capacity))
+            status, _, shown = self.finish("--need", f"memory={need}", *command)
+            self.assertNotEqual(status, 0)
+            self.assertIn("out of memory: the job declares 10 MiB", shown)
+        self.assertEqual(self.finish("--need", "memory=4", *command)[0], 0, "4 of 64 GiB")
+        for need, status in (("4", 0), ("10M", 137)):
+            self.good("--wait", "configure", "primitive", f"s{need}", "ocf:muster:schedule",
+                      "params", "when=2199-01-01", f"command={' '.join(command[1:])}",
+                      f"needs=memory={need}")
+            self.assertEqual(self.tool("schedule", "run", "--wait", f"s{need}").returncode, status)
+
+    def test_a_queue_needs_no_limits(self):
+        submit = ["job", "submit", "--wait", "--queue", "reports", "--", "true"]
+        done = self.tool(*submit)
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("it has no limits", done.stderr)
+        self.good("configure", "property", "job-queue-reports=at-once=1")
+        self.assertEqual(self.tool(*submit).stderr, "")
+
+    def test_limits_of_the_daemon_hold_unless_configured(self):
+        self.lab.shell("node1", "useradd -l -d /tmp -u 100000 -G users bob; "
+                       "prlimit --nofile=4000: --stack=33554432: --pid $(pgrep -ox musterd)")
+        for entry, files in (("# bob - nofile 1024", 4000), ("1:99 - nofile 1024", 4000),
+                             ("bob hard nofile 2000", 2000), ("* soft nofile 1024", 1024),
+                             ("@users soft nofile 1024", 1024), ("9000: soft nofile 1024", 1024)):
+            self.lab.shell("node1", f"echo '{entry}' >/etc/security/limits.d/test.conf")
+            output = self.finish("--user", "bob", "--", "sh", "-c", "ulimit -n; ulimit -s; id -Gn")
+            self.assertEqual(output[1].split(), [str(files), "32768", "bob", "users"], entry)
 
     def test_only_declared_cpu_is_a_limit_and_the_user_can_read_it(self):
         self.require_cgroups()

@@ -411,8 +411,8 @@ static const struct mu_pair mistakes[] = {
     {"'output':'%j%u','output_pattern':true", "\"%u\""},
     {"'script':'true\\r\\n'", "dos2unix"},
     {"'script':' \\n'", "is empty"},
-    {"'priority':1001", "-1000 to 1000"},
-    {"'priority':-1001", "-1000 to 1000"},
+    {"'priority':2147483648", "to 2147483647"},
+    {"'priority':-2147483649", "to 2147483647"},
     {"'uid':0", "\"user\""},
     {"'retry_delay_ms':5", "--retries"},
     {"'parts':2,'first_index':2147483647", "highest task index"},
@@ -425,7 +425,7 @@ START_TEST(mistakes_are_refused)
 {
     ck_assert(job_of(submit("'priority':2000000000,'user':'ann','uid':7"))->is_priority_granted);
     become("ann");
-    ck_assert(!job_of(submit("'priority':1000"))->is_priority_granted);
+    ck_assert(!job_of(submit("'priority':5000"))->is_priority_granted);
     ck_assert_int_lt(submit(mistakes[_i].name), 0);
     ck_assert_msg(strstr(refusal, mistakes[_i].value), "%s", refusal);
 }

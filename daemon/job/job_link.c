@@ -148,6 +148,7 @@ begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *
         mu_log(MU_TRACE_ERROR, "cannot run job %" PRIu64 ": cannot decode its specification",
                order.job);
     }
+    order.memory_mib = effect->memory_limit_mib;
     mu_job_run_begin(link->runner, &order);
     mu_arena_done(&arena);
 }

@@ -424,15 +424,12 @@ form_tasks(struct form *form, struct mu_job *job)
 }
 
 static void
-form_start(struct form *form, const struct mu_api_credentials *credentials, struct mu_job *job)
+form_start(struct form *form, struct mu_job *job)
 {
-    int64_t priority_max = credentials->uid == 0 ? INT32_MAX : MU_JOB_PRIORITY_MAX;
-    int64_t priority_min = credentials->uid == 0 ? INT32_MIN : -MU_JOB_PRIORITY_MAX;
-
     job->queue = form_text(form, "queue");
     job->node = form_text(form, "node");
     job->resource = form_text(form, "resource");
-    job->priority = (int32_t)form_number(form, "priority", priority_min, priority_max);
+    job->priority = (int32_t)form_number(form, "priority", INT32_MIN, INT32_MAX);
     job->limit_ms = form_number(form, "limit_ms", 0, INT64_MAX);
     job->limit_ms = job->limit_ms < WALL_MS_MAX ? job->limit_ms : 0; /* It is never reached. */
     job->not_before_ms = form_number(form, "not_before_ms", 0, WALL_MS_MAX);
@@ -528,7 +525,7 @@ submission_read(struct form *form, const struct mu_api_credentials *credentials,
     form_after(form, "after_failure", MU_JOB_AFTER_FAILURE, job);
     form_after(form, "after_any", MU_JOB_AFTER_ANY, job);
     form_tasks(form, job);
-    form_start(form, credentials, job);
+    form_start(form, job);
     form_series(form, credentials, entry);
     job->name = form_text(form, "name");
     if (form->rc < 0) {

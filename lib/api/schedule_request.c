@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/schedule_request.h"
 
+#include "base/text.h"
+#include "job/need.h"
 #include "model/series_name.h"
 
 struct mu_schedule_origin
@@ -27,6 +29,12 @@ mu_schedule_request_make(const struct mu_schedule *schedule,
     for (uint32_t i = 0; i < schedule->environment_count; i++) {
         failures -= json_object_set_new(environment, schedule->environment[i].name,
                                         json_string(schedule->environment[i].value));
+    }
+    if (schedule->memory_mib > 0) {
+        char mib[16];
+
+        (void)mu_text_format(mib, sizeof(mib), "%d", schedule->memory_mib);
+        failures -= json_object_set_new(environment, MU_JOB_NEED_MIB_VARIABLE, json_string(mib));
     }
     for (uint32_t i = 0; i < schedule->needs_count; i++) {
         failures -= json_object_set_new(needs, schedule->needs[i].name,

@@ -39,7 +39,7 @@ enum {
     MU_JOB_SPEC_SIZE_MAX = 4 << 10,  /* Without the script. */
     MU_JOB_SCRIPT_SIZE_MAX = 64 << 10,
     MU_JOB_INDEX_MAX = INT32_MAX,    /* The highest task index. */
-    MU_JOB_PRIORITY_MAX = 1000,      /* And its negative; not for root. */
+    MU_JOB_PRIORITY_MAX = 1000,      /* And its negative; of a schedule. */
     MU_JOB_RETRIES_MAX = 1000,
     MU_JOB_CALENDAR_SIZE_MAX = 1024, /* With its NUL. */
     MU_JOB_SPANS_MAX = 64,           /* Task ranges in one request. */

@@ -5,6 +5,11 @@
 
 #include "base/text.h"
 
+enum {
+    CAPACITY_MIB_MIN = 1000,
+    SHORTFALL_MAX = 32, /* Halfway between MiB and GiB: the square root of 1024. */
+};
+
 static int64_t
 memory_read(const char *text)
 {
@@ -43,4 +48,19 @@ mu_job_need_read(const char *name, const char *text)
         amount = strcmp(name, "memory") == 0 ? memory_read(text) : 0;
     }
     return amount < 1 || amount > INT32_MAX ? 0 : (int32_t)amount;
+}
+
+bool
+mu_job_need_has_unit(const char *text)
+{
+    int64_t amount;
+
+    return mu_text_parse_int64(text, &amount) < 0;
+}
+
+bool
+mu_job_need_is_capacity_mib(int32_t declared, int32_t measured_mib)
+{
+    return declared >= CAPACITY_MIB_MIN && measured_mib > 0 &&
+           declared >= measured_mib / SHORTFALL_MAX;
 }

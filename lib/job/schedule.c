@@ -175,6 +175,9 @@ needs_read(const struct value *value, struct mu_schedule *schedule)
             return refuse(value, mu_text_make(value->reader->arena, "at most %d names",
                                               MU_JOB_NEEDS_MAX));
         }
+        if (mu_job_need_has_unit(equals + 1)) {
+            schedule->memory_mib = amount;
+        }
         schedule->needs[schedule->needs_count++] =
             (struct mu_job_need){.name = item, .amount = amount};
     }

@@ -164,7 +164,6 @@ mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, const 
                                        .parts = job->parts,
                                        .index = mu_job_task_index(job, run->part),
                                        .cpu = mu_job_declared_need(job, "cpu"),
-                                       .memory_mib = mu_job_declared_need(job, "memory"),
                                        .tries = run->tries,
                                        .due_ms = job->due_ms,
                                        .limit_ms = job->limit_ms,

@@ -50,7 +50,7 @@ struct mu_job_order {
     struct mu_job_spec spec;
     uint32_t index;     /* Of the task, as the user counts. */
     int32_t cpu;        /* Processors that the user declared; 0: none. */
-    int32_t memory_mib; /* Memory that the user declared; 0: none. */
+    int32_t memory_mib; /* The memory limit; 0: none. mu_job_order_make() sets none. */
 };
 
 /* How a run ended. */

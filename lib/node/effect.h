@@ -123,6 +123,7 @@ struct mu_effect_job {
     const struct mu_job_run *run; /* BEGIN only. */
     const struct mu_job *job;     /* BEGIN only. */
     uint64_t number;              /* Of the run. */
+    int32_t memory_limit_mib;     /* BEGIN only; 0: none. */
 };
 
 /* Every member gets each batch once, as it is applied. There is none for what a node learns

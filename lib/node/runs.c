@@ -167,24 +167,36 @@ mu_runs_must_stop(const struct mu_core *core)
 
 /* ---- Starting ------------------------------------------------------------------------- */
 
+static const struct mu_load *
+load_find(const struct mu_core *core, const struct mu_runs *runs)
+{
+    const struct mu_load *own = &core->loads.own.load;
+
+    return is_own(core, runs) ? own : mu_remote_loads_find(core, runs->node_id);
+}
+
 /* A run that is stopped in the same step never starts, and its task waits again. */
 static void
 run_begin(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *run,
           bool is_stopping)
 {
     const struct mu_job *job = mu_job_table_find(&core->state.jobs, run->job);
+    int32_t memory_limit_mib = mu_job_scene_memory_limit_mib(&core->state, job, run->node_id,
+                                                             load_find(core, runs), &core->scratch);
 
     if (is_own(core, runs)) {
         mu_core_add(core, MU_EFFECT_JOB_BEGIN)->job =
             (struct mu_effect_job){.run = mu_arena_copy(&core->scratch, run, sizeof(*run)),
                                    .job = job,
-                                   .number = run->number};
+                                   .number = run->number,
+                                   .memory_limit_mib = memory_limit_mib};
     } else {
         struct mu_work work = {.type = MU_WORK_BEGIN,
                                .is_stopping = is_stopping && stop_record(runs, run->number)};
 
         (void)mu_job_order_make(job, run, mu_state_find_node(&core->state, run->node_id)->name,
                                 &core->scratch, &work.order);
+        work.order.memory_mib = memory_limit_mib;
         mu_remote_work_send(core, runs->node_id, &work);
     }
     if (is_stopping) {
@@ -205,9 +217,7 @@ run_begin(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
 static struct mu_job_prefetch
 prefetch_find(struct mu_core *core, struct mu_runs *runs)
 {
-    const struct mu_load *own = &core->loads.own.load;
-    const struct mu_load *load =
-        is_own(core, runs) ? own : mu_remote_loads_find(core, runs->node_id);
+    const struct mu_load *load = load_find(core, runs);
     uint64_t *finished = mu_arena_new(&core->scratch, uint64_t, runs->ends.count + 1);
     struct mu_job_prefetch_node node = {
         .runs = runs->numbers.items,

@@ -6,6 +6,8 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "job/need.h"
+#include "job/spec.h"
 #include "model/rule.h"
 #include "model/series_name.h"
 #include "replica/apply.h"
@@ -203,16 +205,43 @@ cpus_count(const struct mu_state *state, const struct mu_state_node *node,
     return member ? (int32_t)member->processors : -1;
 }
 
-uint32_t
-mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *load)
+/* Returns the capacity 'name' as the configuration declares it for 'node', or null. */
+static const char *
+capacity_find(const struct mu_state *state, const struct mu_state_node *node, const char *name)
 {
-    const struct mu_state_node *node = mu_state_find_node(state, load->node_id);
     const struct mu_config_node *configured =
         node && state->config ? mu_config_find_node(state->config, node->name) : NULL;
     const struct mu_rule_input input = {.now_ms = state->wall_ms};
 
-    if (!node || load->cpu_capacity_milli <= 0 ||
-        (configured && mu_config_lookup(&configured->utilization, "cpu", &input, NULL))) {
+    return configured ? mu_config_lookup(&configured->utilization, name, &input, NULL) : NULL;
+}
+
+int32_t
+mu_job_scene_memory_limit_mib(const struct mu_state *state, const struct mu_job *job,
+                              uint32_t node_id, const struct mu_load *load,
+                              struct mu_arena *scratch)
+{
+    int32_t need = mu_job_declared_need(job, "memory");
+    const char *declared =
+        need > 0 ? capacity_find(state, mu_state_find_node(state, node_id), "memory") : NULL;
+    struct mu_job_spec spec;
+    int32_t capacity;
+
+    if (!declared || mu_text_parse_score(declared, &capacity) < 0 ||
+        mu_job_need_is_capacity_mib(capacity, load ? load->memory_total_mib : MU_LOAD_UNKNOWN) ||
+        (mu_job_spec_read(job->spec, scratch, &spec) == 0 &&
+         mu_pair_find(spec.environment, spec.environment_count, MU_JOB_NEED_MIB_VARIABLE))) {
+        return need;
+    }
+    return 0;
+}
+
+uint32_t
+mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *load)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, load->node_id);
+
+    if (!node || load->cpu_capacity_milli <= 0 || capacity_find(state, node, "cpu")) {
         return 0;
     }
     return (uint32_t)cpus_count(state, node, load);

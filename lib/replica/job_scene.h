@@ -18,6 +18,12 @@ struct mu_job_scene mu_job_scene_make(const struct mu_state *state, const struct
 /* Returns the capacity "cpu" that 'load' gives its node; 0 if it is declared or unknown. */
 uint32_t mu_job_scene_measured_cpus(const struct mu_state *state, const struct mu_load *load);
 
+/* Returns the memory limit of the tasks of 'job' on a node, or 0. A need without a unit counts in
+ * the unit of the node's capacity, and is a limit only if that is MiB. 'load' may be null. */
+int32_t mu_job_scene_memory_limit_mib(const struct mu_state *state, const struct mu_job *job,
+                                      uint32_t node_id, const struct mu_load *load,
+                                      struct mu_arena *scratch);
+
 /* Returns why the job table cannot change, with the remedy; null if it can. */
 const char *mu_job_scene_why_unstored(const struct mu_state *state, struct mu_arena *arena);
 

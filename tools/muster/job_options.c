@@ -25,6 +25,7 @@
 struct form {
     struct mu_tool *tool;
     json_t *job;
+    int32_t memory_mib; /* The memory need, if it has a unit. */
     int code;
 };
 
@@ -267,6 +268,9 @@ take_need(struct form *form, const char *value, json_t *needs)
         mu_tool_warn(form->tool, "--need %s=%lld is overridden by --need %s", name,
                      (long long)json_integer_value(earlier), value);
     }
+    if (is_memory) {
+        form->memory_mib = mu_job_need_has_unit(text) ? amount : 0;
+    }
     put_named(form, needs, name, json_integer(amount));
 }
 
@@ -376,6 +380,10 @@ take_environment(struct form *form)
         }
         put_named(form, environment, name, mu_job_request_bytes(text, &form->tool->arena));
     }
+    if (form->memory_mib > 0) {
+        put_named(form, environment, MU_JOB_NEED_MIB_VARIABLE,
+                  json_sprintf("%d", form->memory_mib));
+    }
     put(form, "environment", environment);
 }
 
@@ -404,8 +412,7 @@ take_priority(struct form *form)
 {
     bool is_root = geteuid() == 0;
 
-    take_number(form, "--priority", "priority", is_root ? INT32_MIN : -MU_JOB_PRIORITY_MAX,
-                is_root ? INT32_MAX : MU_JOB_PRIORITY_MAX);
+    take_number(form, "--priority", "priority", INT32_MIN, INT32_MAX);
     if (!form->code && !is_root && mu_arguments_number(form->tool, "--priority", 0) > 0) {
         mu_tool_say(form->tool, "A priority above 0 orders only the jobs of the same user.");
     }
