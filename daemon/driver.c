@@ -590,11 +590,11 @@ api_outlook(void *context)
 }
 
 static void
-api_outlook_refresh(void *context)
+api_outlook_refresh(void *context, bool is_worker)
 {
     struct mu_driver *driver = context;
 
-    if (mu_resilience_refresh(driver->outlook)) {
+    if (mu_resilience_refresh(driver->outlook) && !is_worker) {
         arm_once(&driver->changed, 0);
     }
 }

@@ -83,8 +83,9 @@ struct mu_api_host {
      * be left out. */
     const struct mu_resilience_answer *(*outlook)(void *context);
 
-    /* Brings the verdict up to date if that is cheap. May be left out. */
-    void (*outlook_refresh)(void *context);
+    /* Brings the verdict up to date if that is cheap. A worker has no event loop. May be left
+     * out. */
+    void (*outlook_refresh)(void *context, bool is_worker);
 
     /* Votes, results of fence checks and state disks. May be left out. */
     struct mu_readings (*readings)(void *context);

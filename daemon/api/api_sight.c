@@ -77,7 +77,7 @@ mu_api_sight_refresh(struct mu_api *api)
 
     /* A recovery has better use for the time. */
     if (api->host.outlook_refresh && core && mu_core_is_idle(core)) {
-        api->host.outlook_refresh(api->host.context);
+        api->host.outlook_refresh(api->host.context, api->frozen_ms != 0);
     }
 }
 
