@@ -354,6 +354,7 @@ class WatchdogTest(Case):
         self.start()
         self.order("none", outage_s=1)
         self.wait_status("^wait:")
+        self.device.requests.clear()
         self.assertEqual(self.command("--test").returncode, 0)
         self.assertIn("in progress", self.command("--test").stderr)
         self.wait_status("^state: unarmed.*^last-test: never")

@@ -27,6 +27,9 @@ static struct {
     int max_s;
     int step_s; /* It rounds down to a multiple. */
     int boot_status;
+    bool needs_running;   /* It refuses a timeout while it is stopped: diag288 under KVM. */
+    bool starts_unseen;   /* Setting the timeout starts its timer: diag288 under z/VM. */
+    bool is_timer_unseen; /* The timer runs, and the core considers the device stopped. */
 } kernel;
 
 static char directory[MU_GUARD_NAME_SIZE];
@@ -41,6 +44,7 @@ model_answer(unsigned long request, int *value)
         if (*value == WDIOS_DISABLECARD && kernel.is_nowayout) {
             return EBUSY;
         }
+        kernel.is_timer_unseen &= !kernel.is_running;
         kernel.is_running = *value == WDIOS_ENABLECARD;
         return 0;
     case WDIOC_SETTIMEOUT:
@@ -51,7 +55,8 @@ model_answer(unsigned long request, int *value)
             return EINVAL;
         }
         kernel.timeout_s = *value - *value % kernel.step_s;
-        return 0;
+        kernel.is_timer_unseen = kernel.starts_unseen && !kernel.is_running;
+        return kernel.needs_running && !kernel.is_running ? EINVAL : 0;
     case WDIOC_SETPRETIMEOUT:
         kernel.pretimeout_s = *value;
         return 0;
@@ -159,10 +164,10 @@ START_TEST(only_a_close_writes_the_magic_character)
     ck_assert(!mu_guardd_watchdog_feed(&watchdog) && kernel.is_running);
     ck_assert(!mu_guardd_watchdog_stop(&watchdog) && !kernel.is_running);
     ck_assert(!mu_guardd_watchdog_feed(&watchdog) && kernel.is_running);
-    ck_assert_str_eq(written(), "..");
+    ck_assert_str_eq(written(), "...");
     mu_guardd_watchdog_close(&watchdog);
     ck_assert(!kernel.is_running && !atomic_load(&trail.is_running) && watchdog.device.fd < 0);
-    ck_assert_str_eq(written(), "..V");
+    ck_assert_str_eq(written(), "...V");
 }
 END_TEST
 
@@ -189,6 +194,18 @@ START_TEST(the_timeout_is_the_shortest_that_suffices)
     kernel.options = WDIOF_MAGICCLOSE | (kernel.max_s > 0 ? WDIOF_SETTIMEOUT : 0);
     ck_assert_int_eq(device_open(ranges[_i].asked_ms, false).timeout_ms, ranges[_i].taken_ms);
     ck_assert(!kernel.is_running);
+}
+END_TEST
+
+START_TEST(the_timeout_is_set_while_the_device_runs)
+{
+    kernel.min_s = 15;
+    kernel.needs_running = _i == 0;
+    kernel.starts_unseen = _i == 1;
+    ck_assert_int_eq(device_open(3000, false).timeout_ms, 15000);
+    ck_assert(!kernel.is_running && !kernel.is_timer_unseen);
+    ck_assert_int_eq(device_open(20000, false).timeout_ms, 20000);
+    ck_assert(!kernel.is_running && !kernel.is_timer_unseen);
 }
 END_TEST
 
@@ -266,6 +283,7 @@ main(void)
     tcase_add_test(all, a_running_watchdog_is_taken_over_untouched);
     tcase_add_loop_test(all, the_timeout_is_the_shortest_that_suffices, 0,
                         sizeof(ranges) / sizeof(ranges[0]));
+    tcase_add_loop_test(all, the_timeout_is_set_while_the_device_runs, 0, 2);
     tcase_add_test(all, a_driver_needs_the_magic_close);
     tcase_add_test(all, a_watchdog_that_cannot_be_stopped_is_refused_and_fed);
     tcase_add_test(all, sysfs_tells_of_nowayout_before_the_open);

@@ -169,23 +169,28 @@ timeout_search(struct mu_guardd_device *device, int wanted_s)
     return result;
 }
 
+/* Some drivers refuse a timeout while they are stopped. Others start their timer without the
+ * knowledge of the kernel's watchdog core, which then skips the stop. So the device runs while its
+ * timeout is set. The first stop finds "nowayout" before the timeout is shortened. */
 bool
 mu_guardd_device_configure(struct mu_guardd_device *device, int64_t timeout_ms)
 {
     int result;
 
-    if (!device->driver->stop(device)) {
+    if (!device->driver->stop(device) || !device->driver->feed(device, true)) {
         return false;
     }
     result = timeout_search(device, (int)((timeout_ms + 999) / 1000));
+    if (!device->driver->stop(device)) {
+        return false;
+    }
     if (result < 0 && result != -EINVAL && result != -EOPNOTSUPP) {
         return mu_guardd_device_fail(device,
                                      "cannot set the timeout of watchdog \"%s\": %s; use another "
                                      "device, such as softdog",
                                      device->path, strerror(-result));
     }
-    /* Some drivers start the timer when they set its timeout. */
-    return device->driver->stop(device);
+    return true;
 }
 
 /* The links are compared, because stat() would hang on a descriptor of a dead NFS server. */

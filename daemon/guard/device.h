@@ -71,8 +71,8 @@ bool mu_guardd_device_choose(struct mu_guardd_device *device, const struct mu_gu
 /* Tells whether the configured device is a stand-in. Blocks. */
 bool mu_guardd_device_is_stand_in(const struct mu_guardd_choice *choice);
 
-/* Stops the open device, and sets the smallest timeout of at least 'timeout_ms' that it takes,
- * or else its largest. Blocks. */
+/* Sets the smallest timeout of at least 'timeout_ms' that the open device takes, or else its
+ * largest. The device runs meanwhile, and is left stopped. Blocks. */
 bool mu_guardd_device_configure(struct mu_guardd_device *device, int64_t timeout_ms);
 
 /* Returns the process that has the selected kernel device open, and its name; or 0. systemd

@@ -68,6 +68,7 @@ device_prepare(struct mu_guardd_watchdog *watchdog)
     if (request->is_running) {
         return true;
     }
+    atomic_store(&watchdog->trail->is_running, 1);
     if (!mu_guardd_notes_admit(request->refused, device) ||
         !mu_guardd_device_configure(device, request->timeout_ms)) {
         return false;

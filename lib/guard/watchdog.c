@@ -2,7 +2,7 @@
 /* Watchdog: decides when the device is opened, fed, stopped and closed.
  *
  * Invariant: outside a test it runs only while the node is bound and holds work, and its
- * timeout changes only while it is stopped. */
+ * timeout changes only while no lease depends on it. */
 
 #include "base/text.h"
 #include "guard/guard_private.h"
