@@ -43,6 +43,7 @@ class StandIn(threading.Thread):
         self.is_running = False
         self.is_busy = False
         self.timeout = 60
+        self.fails_once = set()
         self.start()
 
     def run(self):
@@ -56,6 +57,9 @@ class StandIn(threading.Thread):
     def answer(self, words):
         if self.is_busy:
             return "error busy"
+        if words[0] in self.fails_once:
+            self.fails_once.remove(words[0])
+            return "error Invalid argument"
         self.is_running = {"feed": True, "stop": False}.get(words[0], self.is_running)
         self.timeout = int(words[1]) if words[0] == "timeout" else self.timeout
         self.requests.append(words[0])
@@ -232,6 +236,16 @@ class Node(Case):
         self.assertIn("last-reset", self.status())
         self.reboot()
         self.assertNotIn("last-reset", self.status())
+
+    def test_one_failed_call_does_not_disarm_the_node(self):
+        self.device.fails_once = {"feed", "stop"}
+        self.arm()
+        self.device.fails_once = {"feed", "stop"}
+        self.wait_feeds()
+        self.order("none")
+        self.wait(lambda: not self.device.is_running)
+        self.assertEqual(self.device.fails_once, set())
+        self.assertNotIn("cannot arm", self.log())
 
     def test_a_shutdown_waits_for_a_running_watchdog(self):
         self.arm(outage_s=3)

@@ -361,6 +361,39 @@ START_TEST(a_restart_does_not_prolong_the_lease)
 }
 END_TEST
 
+/* Lets the keepalive that was just sent fail, and the following ones. */
+static void
+keepalives_fail(unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        watchdog_answer("busy");
+        pass(250);
+    }
+}
+
+START_TEST(keepalives_may_fail_while_an_earlier_one_lasts)
+{
+    arm(false);
+    for (unsigned i = 0; i < 3; i++) {
+        pass(1000);
+        keepalives_fail(15);
+    }
+    ck_assert(is_watchdog_running && memory.terms.lease_ms > 0);
+    ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 0);
+    pass(1000);
+    keepalives_fail(17);
+    ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 1);
+}
+END_TEST
+
+START_TEST(no_work_runs_under_a_watchdog_that_does_not_start)
+{
+    arm(false);
+    keepalives_fail(1);
+    ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 1);
+}
+END_TEST
+
 START_TEST(a_node_without_a_watchdog_reports_it_and_is_never_reset)
 {
     grant(1, false);
@@ -406,6 +439,8 @@ main(void)
     tcase_add_test(tcase, a_lease_runs_from_the_beat_and_its_end_resets_a_node_with_work);
     tcase_add_test(tcase, an_empty_node_is_not_reset_and_takes_no_late_work);
     tcase_add_loop_test(tcase, a_restart_does_not_prolong_the_lease, 0, 2);
+    tcase_add_test(tcase, keepalives_may_fail_while_an_earlier_one_lasts);
+    tcase_add_test(tcase, no_work_runs_under_a_watchdog_that_does_not_start);
     tcase_add_test(tcase, a_node_without_a_watchdog_reports_it_and_is_never_reset);
     tcase_add_test(tcase, a_stop_waits_for_the_cluster_across_a_takeover);
     suite_add_tcase(suite, tcase);

@@ -25,6 +25,7 @@ enum {
     MODPROBE_TIMEOUT_MS = 20000,
     LONGER_S_MAX = 120, /* No known device has a larger minimum or coarser steps. */
     NAME_SIZE = 32,
+    CALL_TRIES = 2,
 };
 
 bool
@@ -150,6 +151,28 @@ mu_guardd_device_choose(struct mu_guardd_device *device, const struct mu_guardd_
     return mu_guardd_device_select(device, path) && device->driver->inspect(device);
 }
 
+bool
+mu_guardd_device_feed(struct mu_guardd_device *device, bool must_start)
+{
+    for (unsigned i = 0; i < CALL_TRIES; i++) {
+        if (device->driver->feed(device, must_start)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_guardd_device_stop(struct mu_guardd_device *device)
+{
+    for (unsigned i = 0; i < CALL_TRIES; i++) {
+        if (device->driver->stop(device)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int
 timeout_search(struct mu_guardd_device *device, int wanted_s)
 {
@@ -177,11 +200,11 @@ mu_guardd_device_configure(struct mu_guardd_device *device, int64_t timeout_ms)
 {
     int result;
 
-    if (!device->driver->stop(device) || !device->driver->feed(device, true)) {
+    if (!mu_guardd_device_stop(device) || !mu_guardd_device_feed(device, true)) {
         return false;
     }
     result = timeout_search(device, (int)((timeout_ms + 999) / 1000));
-    if (!device->driver->stop(device)) {
+    if (!mu_guardd_device_stop(device)) {
         return false;
     }
     if (result < 0 && result != -EINVAL && result != -EOPNOTSUPP) {

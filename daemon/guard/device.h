@@ -71,6 +71,10 @@ bool mu_guardd_device_choose(struct mu_guardd_device *device, const struct mu_gu
 /* Tells whether the configured device is a stand-in. Blocks. */
 bool mu_guardd_device_is_stand_in(const struct mu_guardd_choice *choice);
 
+/* Each repeats a call that fails, because ipmi_watchdog reports a busy BMC as an error. */
+bool mu_guardd_device_feed(struct mu_guardd_device *device, bool must_start);
+bool mu_guardd_device_stop(struct mu_guardd_device *device);
+
 /* Sets the smallest timeout of at least 'timeout_ms' that the open device takes, or else its
  * largest. The device runs meanwhile, and is left stopped. Blocks. */
 bool mu_guardd_device_configure(struct mu_guardd_device *device, int64_t timeout_ms);

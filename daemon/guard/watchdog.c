@@ -187,7 +187,7 @@ mu_guardd_watchdog_continue(struct mu_guardd_watchdog *watchdog, struct mu_insta
     bool is_wanted = !watchdog->must_close && !watchdog->has_next;
 
     if (mu_instant_is_due(watchdog->stuck_due, now)) {
-        (void)watchdog->device.driver->feed(&watchdog->device, false);
+        (void)mu_guardd_device_feed(&watchdog->device, false);
         watchdog->stuck_due = mu_instant_after(now, STUCK_PERIOD_MS);
     }
     if (!mu_guardd_worker_take(&watchdog->worker)) {
@@ -220,7 +220,7 @@ mu_guardd_watchdog_feed(struct mu_guardd_watchdog *watchdog)
         return "the watchdog is not open";
     }
     atomic_store(&watchdog->trail->is_running, 1);
-    if (!device->driver->feed(device, !watchdog->is_running)) {
+    if (!mu_guardd_device_feed(device, !watchdog->is_running)) {
         return device->fault;
     }
     watchdog->is_running = true;
@@ -235,7 +235,7 @@ mu_guardd_watchdog_stop(struct mu_guardd_watchdog *watchdog)
     if (watchdog->worker.is_busy || device->fd < 0) {
         return "the watchdog is not open";
     }
-    if (!device->driver->stop(device)) {
+    if (!mu_guardd_device_stop(device)) {
         return device->fault;
     }
     atomic_store(&watchdog->trail->is_running, 0);

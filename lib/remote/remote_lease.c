@@ -8,6 +8,7 @@
 #include "remote/remote_private.h"
 
 static const int64_t FEED_MS = 1000;
+static const int64_t FEED_AGAIN_MS = 250;
 static const int64_t OPEN_AGAIN_MS = 10000;
 
 static bool
@@ -156,6 +157,21 @@ mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat *bea
     }
 }
 
+/* Returns false if no earlier keepalive covers the node any more. */
+static bool
+feed_retry(struct mu_remote *remote, const char *fault)
+{
+    struct mu_remote_lease *lease = &remote->lease;
+
+    if (!lease->is_open || !lease->is_running || mu_instant_is_due(lease->covered, remote->now)) {
+        return false;
+    }
+    mu_remote_trace(remote, MU_TRACE_WARNING, "repeating a failed keepalive: %s", fault);
+    lease->fed = (struct mu_instant){0};
+    lease->feed_due = mu_instant_after(remote->now, FEED_AGAIN_MS);
+    return true;
+}
+
 void
 mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchdog *event)
 {
@@ -172,9 +188,12 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
         lease->is_opening = false;
         lease->is_open = true;
         lease->timeout_ms = event->timeout_ms;
-        lease->feed_due = remote->now;
+        lease->feed_due = lease->fed = remote->now;
         lease->fault[0] = '\0';
         remote->holder.beat_due = remote->now;
+        return;
+    }
+    if (feed_retry(remote, fault)) {
         return;
     }
     if (strcmp(lease->fault, fault) != 0) {
@@ -223,6 +242,12 @@ mu_remote_lease_consider(struct mu_remote *remote)
     }
     if (must_run && (!lease->is_running || mu_instant_is_due(lease->feed_due, remote->now))) {
         (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_FEED);
+        if (!lease->is_running) {
+            lease->covered = (struct mu_instant){0};
+        } else if (lease->fed.ms != 0) {
+            lease->covered = mu_instant_after(lease->fed, lease->timeout_ms);
+        }
+        lease->fed = remote->now;
         lease->feed_due = mu_instant_after(
             remote->now, lease->timeout_ms / 4 < FEED_MS ? lease->timeout_ms / 4 + 1 : FEED_MS);
     } else if (!must_run && lease->is_running) {

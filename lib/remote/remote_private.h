@@ -71,6 +71,8 @@ struct mu_remote_lease {
     bool is_running;
     int64_t timeout_ms; /* Of the open watchdog. */
     struct mu_instant feed_due;
+    struct mu_instant fed;     /* The newest keepalive; 0 if it has failed. */
+    struct mu_instant covered; /* Until then the keepalives before it last; 0: there are none. */
     struct mu_instant open_due; /* After a fault: when to try again. */
     char fault[MU_CHANGE_TEXT_SIZE_MAX];
 };
