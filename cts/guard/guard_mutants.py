@@ -57,6 +57,7 @@ MUTANTS = [
     mutant("release-wait", UNSAFE, "arming.c", "&& is_release_known(guard))", ")"),
     mutant("witness-identity", UNSAFE, "arming.c", "witness >= 0 && i <", "false && i <"),
     mutant("crash-wait", UNSAFE, "arming.c", "device->is_unkept ?", "false ?"),
+    mutant("untested-wait", UNSAFE, "terms.c", "2 * timeout_ms + 1000", "timeout_ms"),
     mutant("late-check", UNSAFE, "watchdog.c", "late_ms > MU_GUARD_LATE_MS", "false"),
     mutant("late-cover", NEEDLESS, "watchdog.c", "COVER_MS = 200", "COVER_MS = 0"),
     mutant("spare-returning", NEEDLESS, "voter.c", "!is_back &&", ""),

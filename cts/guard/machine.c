@@ -146,8 +146,8 @@ watchdog_open(struct machine *machine, const struct mu_guard_effect *effect)
         watchdog->timeout_ms = timeout_ms > watchdog->least_ms ? timeout_ms : watchdog->least_ms;
         watchdog->fire_ms = 0;
     }
-    machine->answer.watchdog =
-        (struct mu_guard_watchdog){NULL, watchdog->timeout_ms, watchdog->is_unkept};
+    machine->answer.watchdog = (struct mu_guard_watchdog){NULL, watchdog->timeout_ms,
+                                                          watchdog->is_unkept, watchdog->timing};
 }
 
 static void

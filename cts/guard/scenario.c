@@ -460,6 +460,10 @@ machine_make(uint32_t index)
     machine->watchdog.is_unkept = world_chance(world.is_rough ? 15 : 5);
     machine->watchdog.least_ms = world_chance(5) ? 2000 : 1000;
     machine->watchdog.permille = world.is_rough ? 1000 + world_between(-1, 1) * 110 : 1000;
+    if (world_chance(10)) {
+        machine->watchdog.timing = MU_GUARD_TIMING_UNTESTED;
+        machine->watchdog.permille *= 2;
+    }
 }
 
 void

@@ -190,7 +190,7 @@ class Node(Case):
         self.wait_feeds()
         self.assertEqual(os.readlink(f"/proc/{self.guard.pid}/exe"), self.program)
         self.assertEqual(self.device.connections, connections)
-        self.assertEqual(set(self.device.requests), {"get", "feed"})
+        self.assertEqual(set(self.device.requests), {"get", "fires", "feed"})
         self.order("none")
         self.wait(lambda: not self.device.is_running)
         self.reboot()
@@ -352,8 +352,8 @@ class WatchdogTest(Case):
 
     def test_a_late_watchdog_is_refused_until_it_passes(self):
         self.start()
-        self.reboot_after(6010)
-        self.assertRegex(self.status(), "last-test: late time=.* limit_ms=3488: reset after 6.01 s")
+        self.reboot_after(9010)
+        self.assertRegex(self.status(), "last-test: late time=.* limit_ms=3488: reset after 9.01 s")
         self.wait(lambda: "refused=/" in self.notes())
         self.reboot_after(100)
         self.assertIn("last-test: unknown", self.status())
@@ -362,6 +362,18 @@ class WatchdogTest(Case):
         self.assertRegex(self.status(), "last-test: passed .*: reset after 3.04 s")
         self.assertNotIn("last-reset", self.status())
         self.wait(lambda: self.command("--probe").returncode == 0)
+
+    def test_a_timeout_is_trusted_as_far_as_it_was_tested(self):
+        self.start_witness()
+        self.start()
+        self.order("none", outage_s=3)
+        self.wait_status("^wait: 8.69 s\ntiming: untested")
+        for elapsed_ms, expected in ((6010, "8.69 s\ntiming: late"), (3040, "4.19 s\nholding")):
+            self.reboot_after(elapsed_ms)
+            self.order("none", outage_s=3)
+            self.wait_status(f"^wait: {expected}")
+        self.order("none", outage_s=30)
+        self.wait_status("^wait: 69.44 s\ntiming: untested")
 
     def test_a_watchdog_that_never_fires_stays_refused(self):
         self.start_witness()

@@ -209,6 +209,15 @@ START_TEST(the_timeout_is_set_while_the_device_runs)
 }
 END_TEST
 
+START_TEST(only_known_drivers_are_exact_without_a_test)
+{
+    kernel.identity = "iTCO_wdt";
+    ck_assert_int_eq(device_open(3000, false).timing, MU_GUARD_TIMING_UNTESTED);
+    kernel.identity = "Software Watchdog";
+    ck_assert_int_eq(device_open(3000, false).timing, MU_GUARD_TIMING_EXACT);
+}
+END_TEST
+
 START_TEST(a_driver_needs_the_magic_close)
 {
     kernel.options = WDIOF_SETTIMEOUT;
@@ -284,6 +293,7 @@ main(void)
     tcase_add_loop_test(all, the_timeout_is_the_shortest_that_suffices, 0,
                         sizeof(ranges) / sizeof(ranges[0]));
     tcase_add_loop_test(all, the_timeout_is_set_while_the_device_runs, 0, 2);
+    tcase_add_test(all, only_known_drivers_are_exact_without_a_test);
     tcase_add_test(all, a_driver_needs_the_magic_close);
     tcase_add_test(all, a_watchdog_that_cannot_be_stopped_is_refused_and_fed);
     tcase_add_test(all, sysfs_tells_of_nowayout_before_the_open);

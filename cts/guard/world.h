@@ -112,6 +112,7 @@ struct watchdog {
     bool is_unkept;
     bool is_lost;     /* It runs, and has refused to be opened again, so nothing can stop it. */
     int64_t least_ms; /* The smallest timeout that it takes. */
+    enum mu_guard_timing timing;
     int64_t permille; /* Of its timeout, the time that it really takes. */
     int64_t timeout_ms;
     int64_t fire_ms; /* 0: it is stopped. */

@@ -56,6 +56,20 @@ class Lease(OnFile):
         self.good("configure", "property", "self-fencing-outage=60s")
         text = self.good("simulate", "node-down", "w1")
         self.assertIn("db: down for at most 2 min 5 s", text)  # 105 s, and the start.
+        self.write("cib.xml", self.content().replace(
+            "<status>", '<status><node_state id="w1" uname="w1" remote_node="true"'
+                        ' muster-lease-wait="117000"/>'))
+        self.assertIn("db: down for at most 2 min 17 s", self.good("simulate", "node-down", "w1"))
+
+    def assert_check_and_audit_report(self, name, value, text):
+        self.load("lease", '<nvpair id="status-1-0"',
+                  f'<nvpair id="x" name="{name}" value="{value}"/><nvpair id="status-1-0"')
+        self.assertIn(text, str(self.json_of("check")["findings"]))
+        self.assertIn(text, str(self.json_of("audit")["warnings"]))
+
+    def test_check_and_audit_name_a_watchdog_that_is_not_exact(self):
+        self.assert_check_and_audit_report("#lease-timing", "untested", "fence check --watchdog")
+        self.assert_check_and_audit_report("#lease-timing", "late", "fired late in its test")
 
     def test_why_names_a_missing_lease(self):
         self.load("lease-unarmed", "unarmed 0 0", "no-lease 3000 4188")

@@ -394,6 +394,16 @@ START_TEST(no_work_runs_under_a_watchdog_that_does_not_start)
 }
 END_TEST
 
+START_TEST(the_terms_allow_for_a_late_watchdog)
+{
+    grant(1, false);
+    step((struct mu_remote_event){.type = MU_REMOTE_EVENT_WATCHDOG,
+                                  .watchdog = {.timeout_ms = 5000, .late_ms = 6000}});
+    grant(1, false);
+    ck_assert_int_eq(frames[MU_LINK_BEAT].beat.terms.watchdog_ms, 11000);
+}
+END_TEST
+
 START_TEST(a_node_without_a_watchdog_reports_it_and_is_never_reset)
 {
     grant(1, false);
@@ -441,6 +451,7 @@ main(void)
     tcase_add_loop_test(tcase, a_restart_does_not_prolong_the_lease, 0, 2);
     tcase_add_test(tcase, keepalives_may_fail_while_an_earlier_one_lasts);
     tcase_add_test(tcase, no_work_runs_under_a_watchdog_that_does_not_start);
+    tcase_add_test(tcase, the_terms_allow_for_a_late_watchdog);
     tcase_add_test(tcase, a_node_without_a_watchdog_reports_it_and_is_never_reset);
     tcase_add_test(tcase, a_stop_waits_for_the_cluster_across_a_takeover);
     suite_add_tcase(suite, tcase);

@@ -877,6 +877,20 @@ START_TEST(a_cluster_is_healthy_only_while_all_nodes_are_armed)
 }
 END_TEST
 
+START_TEST(an_untested_watchdog_is_shown_with_its_failover_time)
+{
+    static const struct mu_pair untested[] = {{"#lease", "armed 3000 8688"},
+                                              {"#lease-timing", "untested"}};
+
+    lease_setup(3, NULL, armed);
+    status_nodes[1].attributes = untested;
+    ck_assert_ptr_nonnull(strstr(lease_summary(), "healthy {"));
+    ck_assert_ptr_nonnull(strstr(lease_summary(), "\"failover_ms\":8688"));
+    ck_assert_ptr_nonnull(strstr(problem_field("self-fencing", "text"), "takes 8.7 s"));
+    ck_assert_ptr_nonnull(strstr(problem_field("self-fencing", "next"), "check --watchdog"));
+}
+END_TEST
+
 START_TEST(a_witness_is_unknown_until_a_guard_reports_on_it)
 {
     static const struct mu_pair gone[] = {{"#lease", "degraded 3000 4188"},
@@ -1198,6 +1212,7 @@ main(void)
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, an_unclean_member_is_not_called_lost);
     tcase_add_test(tcase, a_cluster_is_healthy_only_while_all_nodes_are_armed);
+    tcase_add_test(tcase, an_untested_watchdog_is_shown_with_its_failover_time);
     tcase_add_test(tcase, a_witness_is_unknown_until_a_guard_reports_on_it);
     tcase_add_test(tcase, a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline);
     tcase_add_test(tcase, the_lease_of_a_remote_node_is_checked_by_its_row);

@@ -135,6 +135,7 @@ mu_guardd_client_status(const struct mu_settings *settings)
         (void)printf("outage: %.2f s\nwait: %.2f s\n", (double)report->outage_ms / 1000,
                      (double)report->wait_ms / 1000);
     }
+    field_print("timing", mu_guard_timing_name(report->timing));
     field_print("holding", report->is_holding ? "yes" : "no");
     field_print("missing", report->missing);
     field_print("last-reset", report->last_reset);

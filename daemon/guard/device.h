@@ -30,6 +30,8 @@ struct mu_guardd_driver {
      * range, -EOPNOTSUPP if the timeout is fixed. */
     int (*set_timeout)(struct mu_guardd_device *device, int seconds);
     int (*get_timeout)(struct mu_guardd_device *device);
+    /* Tells whether the open device is known to fire after 'timeout_ms', without a test. */
+    bool (*is_exact)(struct mu_guardd_device *device, int64_t timeout_ms);
     bool (*feed)(struct mu_guardd_device *device, bool must_start);
     bool (*stop)(struct mu_guardd_device *device);
     /* Stops the watchdog before its descriptor is closed. False: it goes on running. */

@@ -116,6 +116,18 @@ kernel_set_timeout(struct mu_guardd_device *device, int seconds)
     return kernel_get_timeout(device);
 }
 
+/* softdog is a timer of the kernel. cts/lab/vm_self_fencing.py times it and QEMU's i6300esb. */
+static bool
+kernel_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
+{
+    struct watchdog_info info = {0};
+    const char *identity = (const char *)info.identity;
+
+    (void)timeout_ms;
+    return ioctl(device->fd, WDIOC_GETSUPPORT, &info) == 0 &&
+           (strcmp(identity, "Software Watchdog") == 0 || strcmp(identity, "i6300ESB timer") == 0);
+}
+
 static bool
 kernel_feed(struct mu_guardd_device *device, bool must_start)
 {
@@ -154,6 +166,7 @@ const struct mu_guardd_driver mu_guardd_kernel_driver = {
     .identify = kernel_identify,
     .set_timeout = kernel_set_timeout,
     .get_timeout = kernel_get_timeout,
+    .is_exact = kernel_is_exact,
     .feed = kernel_feed,
     .stop = kernel_stop,
     .release = kernel_release,

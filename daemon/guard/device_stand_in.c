@@ -98,6 +98,12 @@ stand_in_get_timeout(struct mu_guardd_device *device)
 }
 
 static bool
+stand_in_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
+{
+    return ask(device, "fires") == timeout_ms;
+}
+
+static bool
 stand_in_feed(struct mu_guardd_device *device, bool must_start)
 {
     (void)must_start;
@@ -131,6 +137,7 @@ const struct mu_guardd_driver mu_guardd_stand_in_driver = {
     .identify = stand_in_identify,
     .set_timeout = stand_in_set_timeout,
     .get_timeout = stand_in_get_timeout,
+    .is_exact = stand_in_is_exact,
     .feed = stand_in_feed,
     .stop = stand_in_stop,
     .release = stand_in_release,

@@ -114,6 +114,7 @@ watchdog_continue(struct mu_guardd_node *node)
         if (node->watchdog.has_fired) {
             mu_guardd_notes_set_fired(&node->notes);
         }
+        mu_guardd_notes_apply_test(&node->notes, node->watchdog.name, &event.watchdog);
         node->has_report = true;
         mu_guardd_node_step(node, &event);
     }

@@ -75,7 +75,14 @@ limit_ms(int64_t timeout_ms)
            MU_GUARD_LATE_MS;
 }
 
-enum outcome { RUNNING, PASSED, LATE, NEVER, EARLY, INTERRUPTED };
+/* The same for the longer wait of a watchdog that is not exact. */
+static int64_t
+late_limit_ms(int64_t timeout_ms)
+{
+    return limit_ms(mu_guard_firing_ms(timeout_ms, MU_GUARD_TIMING_LATE));
+}
+
+enum outcome { RUNNING, PASSED, TOLERATED, LATE, NEVER, EARLY, INTERRUPTED };
 
 static void
 test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms)
@@ -83,12 +90,14 @@ test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms
     static const char *const words[][3] = {
         [RUNNING] = {"running", "no reset after", "so far"},
         [PASSED] = {"passed", "reset after", "and so in time"},
+        [TOLERATED] = {"late", "reset after", "and so failovers wait longer"},
         [LATE] = {"late", "reset after", "and so too late"},
         [NEVER] = {"never", "no reset after", "and so not in time"},
         [EARLY] = {"unknown", "the test is recorded only up to", "and has to be repeated"},
         [INTERRUPTED] = {"unknown", "the test was interrupted after", "and has to be repeated"},
     };
     int64_t timeout_ms = notes->test_timeout_ms;
+    int64_t allowed_ms = outcome == TOLERATED ? late_limit_ms(timeout_ms) : limit_ms(timeout_ms);
 
     (void)mu_text_format(notes->last_test, sizeof(notes->last_test),
                          "%s time=%s timeout_ms=%lld elapsed_ms=%lld limit_ms=%lld: %s %.2f s %s; "
@@ -96,11 +105,12 @@ test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms
                          words[outcome][0], notes->test_time, (long long)timeout_ms,
                          (long long)elapsed_ms, (long long)limit_ms(timeout_ms), words[outcome][1],
                          (double)elapsed_ms / 1000, words[outcome][2], notes->tested,
-                         (long long)(timeout_ms / 1000), (double)limit_ms(timeout_ms) / 1000);
+                         (long long)(timeout_ms / 1000), (double)allowed_ms / 1000);
     notes->is_dirty = true;
-    if (elapsed_ms > limit_ms(timeout_ms)) {
+    if (elapsed_ms > late_limit_ms(timeout_ms)) {
         memcpy(notes->refused, notes->tested, sizeof(notes->refused));
-    } else if (outcome == PASSED && strcmp(notes->refused, notes->tested) == 0) {
+    } else if ((outcome == PASSED || outcome == TOLERATED) &&
+               strcmp(notes->refused, notes->tested) == 0) {
         notes->refused[0] = '\0';
     }
     if (outcome == LATE || outcome == NEVER) {
@@ -135,11 +145,34 @@ test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
     (void)mu_text_format(notes->test_time, MU_TIME_SIZE, "%.*s", (int)strcspn(time, " "), time);
     notes->test_timeout_ms = test_number(notes, " timeout_ms=");
     test_set(notes,
-             !has_rebooted                                   ? INTERRUPTED
-             : elapsed_ms > limit_ms(notes->test_timeout_ms) ? LATE
-             : elapsed_ms < notes->test_timeout_ms / 2       ? EARLY
-                                                             : PASSED,
+             !has_rebooted                                        ? INTERRUPTED
+             : elapsed_ms > late_limit_ms(notes->test_timeout_ms) ? LATE
+             : elapsed_ms > limit_ms(notes->test_timeout_ms)      ? TOLERATED
+             : elapsed_ms < notes->test_timeout_ms / 2            ? EARLY
+                                                                  : PASSED,
              elapsed_ms);
+}
+
+static bool
+test_has_result(const struct mu_guardd_notes *notes, const char *result)
+{
+    return strncmp(notes->last_test, result, strlen(result)) == 0;
+}
+
+/* A pass says nothing about another timeout: the error of a device can be fixed or proportional. */
+void
+mu_guardd_notes_apply_test(const struct mu_guardd_notes *notes, const char *name,
+                           struct mu_guard_watchdog *answer)
+{
+    if (answer->fault || strcmp(notes->tested, name) != 0) {
+        return;
+    }
+    if (!test_has_result(notes, "passed")) {
+        answer->timing =
+            test_has_result(notes, "late") ? MU_GUARD_TIMING_LATE : MU_GUARD_TIMING_UNTESTED;
+    } else if (test_number(notes, " timeout_ms=") == answer->timeout_ms) {
+        answer->timing = MU_GUARD_TIMING_EXACT;
+    }
 }
 
 static void
@@ -256,7 +289,8 @@ mu_guardd_notes_continue(struct mu_guardd_notes *notes, struct mu_instant now)
         mu_guardd_notes_cancel_test(notes);
     }
     if (mu_instant_is_due(notes->test_due, now)) {
-        bool is_over = elapsed_ms > 2 * notes->test_timeout_ms + PATIENCE_MS;
+        bool is_over = elapsed_ms > 2 * notes->test_timeout_ms + PATIENCE_MS &&
+                       elapsed_ms > late_limit_ms(notes->test_timeout_ms);
 
         test_set(notes, is_over ? NEVER : RUNNING, elapsed_ms);
         notes->test_due = is_over ? MU_INSTANT_NEVER : mu_instant_after(now, PROGRESS_MS);

@@ -5,7 +5,8 @@
 /* Notes: what the guard tells the next boot: why the node was about to reset, and how far a
  * watchdog test had got. They are lines "KEY=VALUE" in the state directory.
  *
- * Invariant: a watchdog that has outlasted its limit in a test stays refused until it passes. */
+ * Invariant: a watchdog that was later in a test than any lease allows for stays refused until
+ * another test shows otherwise. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,6 +15,7 @@
 #include "base/time.h"
 #include "daemon/guard/device.h"
 #include "daemon/guard/file.h"
+#include "guard/guard.h"
 #include "sys/machine.h"
 
 enum { MU_GUARDD_NOTE_SIZE = 640 };
@@ -65,6 +67,10 @@ const char *mu_guardd_notes_continue(struct mu_guardd_notes *notes, struct mu_in
 
 /* Blocks until the notes are stored, but at most until 'end_ms'. */
 void mu_guardd_notes_flush(struct mu_guardd_notes *notes, int64_t end_ms);
+
+/* Corrects the timing in 'answer' if the newest test was one of the watchdog 'name'. */
+void mu_guardd_notes_apply_test(const struct mu_guardd_notes *notes, const char *name,
+                                struct mu_guard_watchdog *answer);
 
 /* Sets the fault of a device that is refused, and returns false; else true. */
 bool mu_guardd_notes_admit(const char *refused, struct mu_guardd_device *device);

@@ -88,6 +88,9 @@ open_run(void *context)
         watchdog->answer = (struct mu_guard_watchdog){
             .timeout_ms = (int64_t)device->driver->get_timeout(device) * 1000,
             .is_unkept = !watchdog->is_kept && device->driver != &mu_guardd_stand_in_driver};
+        watchdog->answer.timing = device->driver->is_exact(device, watchdog->answer.timeout_ms)
+                                      ? MU_GUARD_TIMING_EXACT
+                                      : MU_GUARD_TIMING_UNTESTED;
     }
 }
 

@@ -38,8 +38,10 @@ on_due(void *user)
         lease->config.step(lease->config.user, &event);
     }
     if (mu_guardd_watchdog_continue(&lease->watchdog, mu_clock_now(), &answer)) {
-        event.watchdog =
-            (struct mu_remote_watchdog){.timeout_ms = answer.timeout_ms, .fault = answer.fault};
+        event.watchdog = (struct mu_remote_watchdog){
+            .timeout_ms = answer.timeout_ms,
+            .fault = answer.fault,
+            .late_ms = mu_guard_firing_ms(answer.timeout_ms, answer.timing) - answer.timeout_ms};
         lease->config.step(lease->config.user, &event);
     }
     timer_arm(lease);

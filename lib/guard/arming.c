@@ -71,9 +71,10 @@ static int64_t
 wait_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_device *device = &guard->device;
+    int64_t firing_ms = mu_guard_firing_ms(device->timeout_ms, device->timing);
 
-    return mu_guard_wait_ms(outage_ms(guard)) +
-           (device->is_unkept ? device->timeout_ms + device->timeout_ms / 8 : 0);
+    return mu_guard_wait_ms(outage_ms(guard) + firing_ms - device->timeout_ms) +
+           (device->is_unkept ? firing_ms + firing_ms / 8 : 0);
 }
 
 /* A disk or a witness that the node has given up might have missed the release. So the id

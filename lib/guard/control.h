@@ -100,6 +100,9 @@ struct mu_guard_report {
     const char *watchdog;   /* The device and its driver. */
     const char *last_reset; /* Why and when the guard ended the previous boot. */
     const char *last_test;  /* The result of the newest watchdog test. */
+
+    /* A guard of release 0.3 does not send these. */
+    enum mu_guard_timing timing; /* That 'wait_ms' allows for. */
 };
 
 /* Each encodes on 'arena'. */

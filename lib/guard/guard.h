@@ -61,6 +61,7 @@ struct mu_guard_watchdog {
     int64_t timeout_ms; /* As read back from the device. */
     bool is_unkept;     /* No other process holds the descriptor, so a crash of the guard
                            feeds the watchdog once more. */
+    enum mu_guard_timing timing;
 };
 
 struct mu_guard_event {

@@ -123,6 +123,7 @@ struct mu_guard_device {
     enum mu_guard_device_state state;
     int64_t asked_ms;
     int64_t timeout_ms;
+    enum mu_guard_timing timing;
     bool is_unkept;
     bool is_running;
     bool is_feeding; /* The answer to a FEED is awaited. */

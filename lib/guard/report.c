@@ -235,6 +235,7 @@ mu_guard_make_report(const struct mu_guard *guard, struct mu_arena *arena,
         .outage_ms = is_bound ? guard->arming.outage_ms : 0,
         .wait_ms = is_bound ? guard->arming.binding.wait_ms : 0,
         .missing = mu_guard_list_missing(guard, fresh_since_ms(guard), "\n", arena),
+        .timing = is_bound ? guard->device.timing : MU_GUARD_TIMING_EXACT,
         .watchdog = "",
         .last_reset = "",
         .last_test = ""};

@@ -39,6 +39,24 @@ mu_guard_wait_ms(int64_t outage_ms)
     return lease_ms + (lease_ms + 7) / 8 + MARGIN_MS;
 }
 
+/* A two-stage timer, such as the iTCO of QEMU's q35, resets at its second expiry. The extra
+ * second is for timers that count in coarse ticks. */
+int64_t
+mu_guard_firing_ms(int64_t timeout_ms, enum mu_guard_timing timing)
+{
+    return timing == MU_GUARD_TIMING_EXACT ? timeout_ms : 2 * timeout_ms + 1000;
+}
+
+const char *
+mu_guard_timing_name(enum mu_guard_timing timing)
+{
+    static const char *const names[] = {[MU_GUARD_TIMING_EXACT] = "",
+                                        [MU_GUARD_TIMING_UNTESTED] = "untested",
+                                        [MU_GUARD_TIMING_LATE] = "late"};
+
+    return names[timing];
+}
+
 int
 mu_guard_find_voter(const struct mu_guard_terms *terms, uint32_t id)
 {

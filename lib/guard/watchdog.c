@@ -69,6 +69,7 @@ mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog 
     if (!fault) {
         device->state = MU_GUARD_OPEN;
         device->timeout_ms = answer->timeout_ms;
+        device->timing = answer->timing;
         device->is_unkept = answer->is_unkept;
         device->fault[0] = '\0';
         return;

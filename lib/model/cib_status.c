@@ -49,6 +49,7 @@ enum word {
     WORD_REMOTE_STATE,
     WORD_AVOID,
     WORD_ARMED,
+    WORD_LEASE_WAIT,
     WORD_DELAYED,
     WORD_FENCING_PAUSED,
     WORD_WITHOUT_REMOTE,
@@ -101,6 +102,7 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_REMOTE_STATE] = "muster-remote-state",
     [WORD_AVOID] = "muster-avoid",
     [WORD_ARMED] = "muster-armed",
+    [WORD_LEASE_WAIT] = "muster-lease-wait",
     [WORD_DELAYED] = "muster-reconnect-delayed",
     [WORD_FENCING_PAUSED] = "muster-remote-fencing-paused",
     [WORD_WITHOUT_REMOTE] = "muster-without-remote",
@@ -313,6 +315,12 @@ node_attribute_read(struct reader *reader, struct mu_status_node *node,
         break;
     case WORD_ARMED:
         node->is_armed = mu_text_equal(text_of(reader, attr->value), "true");
+        break;
+    case WORD_LEASE_WAIT:
+        if (mu_text_parse_int64(text_of(reader, attr->value), &node->lease_wait_ms) < 0 ||
+            node->lease_wait_ms > INT32_MAX) {
+            node->lease_wait_ms = 0;
+        }
         break;
     case WORD_DELAYED:
         node->is_reconnect_delayed = mu_text_equal(text_of(reader, attr->value), "true");

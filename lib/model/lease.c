@@ -283,6 +283,7 @@ mu_lease_read_status(const struct mu_status_node *node)
         .missing = attribute_get(node, MU_LEASE_ATTRIBUTE_MISSING),
         .disks = attribute_get(node, MU_LEASE_ATTRIBUTE_DISKS),
         .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
+        .timing = attribute_get(node, MU_LEASE_ATTRIBUTE_TIMING),
         .last_reset = attribute_get(node, MU_LEASE_ATTRIBUTE_RESET),
         .is_left_to_sbd = *attribute_get(node, MU_LEASE_ATTRIBUTE_SBD) != '\0',
         .last_test = attribute_get(node, MU_LEASE_ATTRIBUTE_TEST)};

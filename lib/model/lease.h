@@ -25,6 +25,7 @@
 #define MU_LEASE_ATTRIBUTE_WATCHDOG "#lease-watchdog"
 #define MU_LEASE_ATTRIBUTE_RESET "#lease-reset"
 #define MU_LEASE_ATTRIBUTE_TEST "#lease-test"
+#define MU_LEASE_ATTRIBUTE_TIMING "#lease-timing"
 #define MU_LEASE_ATTRIBUTE_SBD "#lease-sbd"
 
 enum { MU_LEASE_DISKS_MAX = 3 };
@@ -113,6 +114,7 @@ struct mu_lease_status {
     const char *watchdog;
     const char *last_reset;
     const char *last_test;
+    const char *timing;  /* From mu_guard_timing_name(). */
     bool is_left_to_sbd; /* The daemon sbd runs on the node, so the SBD agent fences it. */
 };
 

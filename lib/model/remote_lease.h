@@ -16,7 +16,8 @@ enum {
 };
 
 /* Returns the time from the last grant to the proof that the node has reset itself. The watchdog
- * counts twice: it is fed once more when its daemon dies. */
+ * counts twice: it is fed once more when its daemon dies. A node reports as 'watchdog_ms' the time
+ * that its device might take to fire, which can exceed the timeout. */
 static inline int64_t
 mu_remote_lease_wait_ms(int64_t lease_ms, int64_t watchdog_ms)
 {

@@ -156,6 +156,7 @@ struct mu_status_node {
     enum mu_remote_state remote_state; /* Unless UNSET, it takes the place of 'is_member',
                                           'is_process_up', 'join', 'expected' and 'is_held'. */
     bool is_armed;     /* A remote node that resets itself when its lease ends. */
+    int64_t lease_wait_ms; /* From the last grant of that lease to the proof; 0: unknown. */
     const char *avoid; /* The member that has just lost or failed to reach this remote node, or
                           null: another one is tried first. */
     bool is_reconnect_delayed; /* Its connection has just failed: it is not started yet. */

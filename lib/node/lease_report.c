@@ -18,7 +18,7 @@ static const int64_t RESEND_MS = 2000;
 /* Limits the rate at which a launch could be planned and given back. */
 static const int64_t GIVE_BACK_MS = 200;
 
-enum { ATTRIBUTES_COUNT = 8 };
+enum { ATTRIBUTES_COUNT = 9 };
 
 bool
 mu_lease_report_is_lapsed(const struct mu_core *core, const char *node)
@@ -122,6 +122,7 @@ status_make(const struct mu_core *core, const char *block)
                                           .problem = report->problem,
                                           .missing = report->missing,
                                           .watchdog = report->watchdog,
+                                          .timing = mu_guard_timing_name(report->timing),
                                           .last_reset = report->last_reset,
                                           .last_test = report->last_test};
     }
@@ -157,6 +158,7 @@ changes_list(struct mu_core *core, const struct mu_state_node *self,
         {MU_LEASE_ATTRIBUTE_WATCHDOG, status->watchdog},
         {MU_LEASE_ATTRIBUTE_RESET, status->last_reset},
         {MU_LEASE_ATTRIBUTE_TEST, status->last_test},
+        {MU_LEASE_ATTRIBUTE_TIMING, status->timing},
         {MU_LEASE_ATTRIBUTE_DISKS, disks_list(core)},
         {MU_LEASE_ATTRIBUTE_SBD, mu_revocation_is_left_to_sbd(core) ? "true" : NULL},
         {MU_LEASE_ATTRIBUTE, mu_lease_format(&core->scratch, status)}};

@@ -71,6 +71,7 @@ struct mu_remote_watchdog {
     int64_t timeout_ms; /* The effect: as wanted. The event: as read back from the device. */
     bool is_running;    /* The effect: a former process has left it running; change nothing. */
     const char *fault;  /* The event: null, or cause and remedy. */
+    int64_t late_ms;    /* The event: the device might fire so long after its timeout. */
 };
 
 struct mu_remote_event {

@@ -113,7 +113,7 @@ extend(struct mu_remote *remote, const struct mu_link_beat *grant)
     struct mu_remote_lease *lease = &remote->lease;
     int64_t end_ms = lease->beats[grant->number % MU_REMOTE_BEATS_MAX].ms + grant->terms.lease_ms;
     const struct mu_link_terms terms = {.lease_ms = grant->terms.lease_ms,
-                                        .watchdog_ms = lease->timeout_ms};
+                                        .watchdog_ms = lease->timeout_ms + lease->late_ms};
 
     /* A node with work is not armed by a grant that is half used up already. */
     if (end_ms < lease->memory.lease_end_ms ||
@@ -123,7 +123,7 @@ extend(struct mu_remote *remote, const struct mu_link_beat *grant)
     if (!is_armed(remote)) {
         mu_remote_trace(remote, MU_TRACE_INFO,
                         "self-fencing is armed: lease %lld s, watchdog timeout %lld s",
-                        (long long)(terms.lease_ms / 1000), (long long)(terms.watchdog_ms / 1000));
+                        (long long)(terms.lease_ms / 1000), (long long)(lease->timeout_ms / 1000));
     }
     if (!mu_link_terms_equal(terms, lease->memory.terms)) {
         remote->holder.beat_due = remote->now;
@@ -188,6 +188,7 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
         lease->is_opening = false;
         lease->is_open = true;
         lease->timeout_ms = event->timeout_ms;
+        lease->late_ms = event->late_ms;
         lease->feed_due = lease->fed = remote->now;
         lease->fault[0] = '\0';
         remote->holder.beat_due = remote->now;

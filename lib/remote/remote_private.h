@@ -70,6 +70,7 @@ struct mu_remote_lease {
     bool is_open;
     bool is_running;
     int64_t timeout_ms; /* Of the open watchdog. */
+    int64_t late_ms;    /* It might fire so long after that timeout. */
     struct mu_instant feed_due;
     struct mu_instant fed;     /* The newest keepalive; 0 if it has failed. */
     struct mu_instant covered; /* Until then the keepalives before it last; 0: there are none. */

@@ -298,6 +298,7 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
     to->is_seen = true;
     to->is_fenced = from->was_fenced;
     to->is_armed = from->remote.watchdog_ms > 0;
+    to->lease_wait_ms = from->remote.lease_wait_ms;
     to->avoid = avoided ? avoided->name : NULL;
     to->is_reconnect_delayed = from->remote.retry_ms != 0;
     if (mu_state_is_left_alone(from) || mu_remotes_was_down(from)) {

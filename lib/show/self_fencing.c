@@ -140,12 +140,12 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
             missing, json_string(mu_show_clean(mu_arena_strndup(arena, line, length))));
         line += length;
     }
-    return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?}", "state",
+    return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
                      mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms),
                      "wait_ms", ms_build(status->wait_ms), "problem", clean(status->problem, arena),
                      "missing", missing, "watchdog", clean(status->watchdog, arena), "last_reset",
                      clean(status->last_reset, arena), "last_test",
-                     clean(status->last_test, arena));
+                     clean(status->last_test, arena), "timing", clean(status->timing, arena));
 }
 
 static const char *
@@ -191,6 +191,13 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
     } else if (fault) {
         hazard.text = mu_text_make(arena, "the node cannot be fenced by lease: %s", fault);
         hazard.remedy = consequence_of(leases, node, is_fenceable);
+    } else {
+        const struct mu_leases_advice advice = mu_leases_advise_on_watchdog(
+            status->timing, mu_leases_get_times(leases, node).failover_ms, arena);
+
+        hazard.is_intended = true;
+        hazard.text = advice.text;
+        hazard.remedy = advice.remedy;
     }
     return hazard;
 }

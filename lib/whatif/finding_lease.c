@@ -31,10 +31,9 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_findings *fi
 }
 
 void
-mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings)
+mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_findings *findings)
 {
     const struct mu_leases_absences missing = mu_leases_list_absences(leases, findings->arena);
-    bool has_third_voter = mu_guard_has_third_voter(leases->terms);
 
     for (uint32_t i = 0; i < missing.count; i++) {
         const struct mu_leases_absence *one = &missing.items[i];
@@ -42,6 +41,27 @@ mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_finding
         mu_finding_add(findings, MU_RISK_MEDIUM, one->node ? one->node : one->title, one->remedy,
                        "%s%s", one->node ? "muster-guard " : "", one->text);
     }
+    for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        struct mu_leases_advice advice = {0};
+
+        if (leases->nodes[i].is_member) {
+            advice = mu_leases_advise_on_watchdog(leases->nodes[i].status.timing,
+                                                  mu_leases_get_times(leases, i).failover_ms,
+                                                  findings->arena);
+        }
+        if (advice.text) {
+            mu_finding_add(findings, MU_RISK_LOW, leases->snapshot->status->nodes[i].name,
+                           advice.remedy, "%s", advice.text);
+        }
+    }
+}
+
+void
+mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings)
+{
+    bool has_third_voter = mu_guard_has_third_voter(leases->terms);
+
+    mu_finding_lease_check_guards(leases, findings);
     /* A configuration without a status has no members, but can still lack a third voter. */
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         if (leases->nodes[i].is_covered &&

@@ -9,6 +9,9 @@
 /* Adds what the configuration and the reports of the guards show. */
 void mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings);
 
+/* The part of that which concerns missing grants and the timing of watchdogs. */
+void mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_findings *findings);
+
 /* Adds what the machines that have answered show. */
 void mu_finding_lease_check_machines(const struct mu_leases *leases,
                                      const struct mu_machine *machines, uint32_t count,

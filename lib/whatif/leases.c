@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/seconds.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/remote_lease.h"
@@ -447,8 +448,11 @@ mu_leases_get_times(const struct mu_leases *leases, uint32_t node)
     struct mu_leases_times times = {0};
 
     if (node != MU_CONFIG_NONE && leases->snapshot->status->nodes[node].is_remote) {
+        int64_t wait_ms = leases->snapshot->status->nodes[node].lease_wait_ms;
+
         times.outage_ms = MU_REMOTE_LEASE_MS_MIN + leases->policy.outage_ms;
         times.failover_ms = mu_remote_lease_wait_ms(times.outage_ms, MU_REMOTE_LEASE_WATCHDOG_MS);
+        times.failover_ms = wait_ms > times.failover_ms ? wait_ms : times.failover_ms;
         return times;
     }
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
@@ -467,4 +471,23 @@ mu_leases_get_times(const struct mu_leases *leases, uint32_t node)
         }
     }
     return times;
+}
+
+struct mu_leases_advice
+mu_leases_advise_on_watchdog(const char *timing, int64_t failover_ms, struct mu_arena *arena)
+{
+    bool is_late = mu_text_equal_or_null(timing, mu_guard_timing_name(MU_GUARD_TIMING_LATE));
+
+    if (!timing || !*timing || failover_ms <= 0) {
+        return (struct mu_leases_advice){0};
+    }
+    return (struct mu_leases_advice){
+        mu_text_make(arena, "the watchdog %s, so a failover allows for twice its timeout and "
+                            "takes %s",
+                     is_late ? "fired late in its test" : "is untested",
+                     mu_seconds_format(arena, failover_ms)),
+        is_late ? "for a faster failover, set another \"watchdog\" in muster.conf, such as "
+                  "i6300esb in a QEMU guest"
+                : "to test it, which resets the node, drain the node and run on another one: "
+                  "muster fence check --watchdog NODE"};
 }

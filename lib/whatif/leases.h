@@ -97,4 +97,14 @@ struct mu_leases_times {
 /* Returns the times of 'node', or of all members for MU_CONFIG_NONE; 0 where they are unknown. */
 struct mu_leases_times mu_leases_get_times(const struct mu_leases *leases, uint32_t node);
 
+struct mu_leases_advice {
+    const char *text; /* Null: there is nothing to report. */
+    const char *remedy;
+};
+
+/* Explains a failover time that allows for a late watchdog. 'timing' is that of struct
+ * mu_lease_status, or null. The result names no node, so that nodes can share it. */
+struct mu_leases_advice mu_leases_advise_on_watchdog(const char *timing, int64_t failover_ms,
+                                                     struct mu_arena *arena);
+
 #endif /* MU_WHATIF_LEASES_H */

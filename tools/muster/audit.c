@@ -272,6 +272,21 @@ section_of(const struct report *report, uint32_t index)
                                                               : SECTION_KEPT;
 }
 
+/* A warning is printed without its subject, so the text has to name it. */
+static void
+guards_check(struct report *report)
+{
+    struct mu_findings found = {.arena = report->warnings.arena};
+
+    mu_finding_lease_check_guards(report->run->audit->leases, &found);
+    for (size_t i = 0; i < found.list.count; i++) {
+        const struct mu_finding *one = &found.list.items[i];
+
+        mu_finding_add(&report->warnings, one->risk, one->what, one->remedy, "%s: %s", one->what,
+                       one->text);
+    }
+}
+
 static void
 write_warnings(struct report *report)
 {
@@ -374,6 +389,9 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
     report.jobs = mu_job_look_running(tool);
     jobs_add(&report);
     report.warnings.arena = &tool->arena;
+    if (run.audit->leases) {
+        guards_check(&report);
+    }
     if (run.audit->leases && !tool->file) {
         mu_finding_lease_check_site(
             run.audit->leases,

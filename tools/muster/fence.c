@@ -18,6 +18,7 @@
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
+#include "whatif/leases.h"
 
 enum { NODES_LISTED_MAX = 32, NAMES_LENGTH_MAX = 240 };
 
@@ -35,6 +36,8 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
     const char *fault = mu_field_text(way, "text");
     const char *problem = mu_field_text(lease, "problem");
     const char *test = mu_field_text(lease, "last_test");
+    const struct mu_leases_advice advice = mu_leases_advise_on_watchdog(
+        mu_field_text(lease, "timing"), mu_field_number(lease, "wait_ms"), arena);
     bool is_old = !mu_field_is_true(lease, "online") && !mu_field_is(lease, "state", "unknown");
 
     mu_output_format("  %s (lease%s): ", mu_field_text(way, "device"),
@@ -54,6 +57,9 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
     if (mu_field_text(lease, "watchdog")) {
         mu_output_format("    watchdog %s, last test: %s\n", mu_field_text(lease, "watchdog"),
                          test ? test : "none");
+    }
+    if (advice.text) {
+        mu_output_format("    %s\n    %s\n", advice.text, advice.remedy);
     }
     if (mu_field_text(lease, "witness")) {
         mu_output_format("    witness %s\n", mu_field_text(lease, "witness"));

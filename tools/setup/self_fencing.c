@@ -149,6 +149,9 @@ price_print(struct mu_tool *tool, const struct cluster *cluster, struct mu_lease
                      "  to change both: muster configure property self-fencing-outage=TIME\n",
                      mu_seconds_format(&tool->arena, failover_ms),
                      mu_seconds_format(&tool->arena, outage_ms));
+    if (reported.wait_ms == 0) {
+        mu_output_line("  with an untested hardware watchdog, a failover takes about twice as long");
+    }
 }
 
 void

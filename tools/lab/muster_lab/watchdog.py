@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The watchdog stand-in: a Unix socket that muster-guard uses in place of a device.
 
-One packet is one command, answered with "ok [N]" or "error TEXT": timeout N, get, feed,
-stop, reset, off, crashdump. It serves one client at a time, and closing the connection
+One packet is one command, answered with "ok [N]" or "error TEXT": timeout N, get, fires,
+feed, stop, reset, off, crashdump. It serves one client at a time, and closing the connection
 changes nothing. This module needs only the standard library, and never touches a real
 watchdog: its caller cuts the power.
 """
@@ -124,6 +124,8 @@ class StandIn:
                 return f"ok {self.timeout_s}"
             case ["get"]:
                 return f"ok {self.timeout_s}"
+            case ["fires"]:
+                return f"ok {self.timeout_s * 1000}"
             case ["feed"]:
                 self.due = time.monotonic() + self.timeout_s
             case ["stop"]:
