@@ -199,7 +199,7 @@ START_TEST(a_message_can_grow_but_not_shrink)
     struct mu_span bytes =
         _i ? mu_guard_encode_report(&report, &arena) : mu_guard_encode_order(&order, &arena);
     unsigned char *grown = mu_arena_new(&arena, unsigned char, bytes.size + 8);
-    size_t old_size = bytes.size - 1; /* Release 0.3 ends a report before its timing. */
+    size_t old_size = bytes.size - 5; /* Release 0.3 ends a report before its timing. */
 
     memcpy(grown, bytes.data, bytes.size);
     for (size_t size = 0; size <= bytes.size + 8; size++) {

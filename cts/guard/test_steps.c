@@ -369,6 +369,44 @@ START_TEST(the_header_of_a_disk_overrides_only_the_default_outage)
 }
 END_TEST
 
+/* The other node answers each round from its first 'count' addresses. */
+static void
+rounds_answer(unsigned rounds, unsigned count)
+{
+    for (unsigned i = 0; i < rounds; i++) {
+        struct mu_guard_packet reply = {
+            .type = MU_GUARD_REPLY, .holder_id = 1, .voter_id = 2, .session = guard->session};
+
+        pass(MU_GUARD_PERIOD_MS);
+        reply.stamp_ms = guard->holder.stamp_ms;
+        for (unsigned k = 0; k < count; k++) {
+            step((struct mu_guard_event){.type = MU_GUARD_EVENT_DATAGRAM,
+                                         .datagram = {mu_guard_encode_packet(&reply, KEY, &arena),
+                                                      order.terms.voters[1].addresses[k]}});
+        }
+    }
+}
+
+START_TEST(a_link_is_reported_while_only_the_others_answer)
+{
+    order.terms.voters[1].addresses[1] =
+        (struct mu_guard_address){{[10] = 0xff, 0xff, 192, 0, 2, 2}, MU_GUARD_PORT};
+    order.terms.voters[1].addresses_count = 2;
+    arm();
+    rounds_answer(20, 2);
+    rounds_answer(20, 0);
+    rounds_answer(10, 1);
+    ck_assert_str_eq(report.silent_links, "");
+    rounds_answer(5, 1);
+    ck_assert_str_eq(report.silent_links, "n2: no answer from 192.0.2.2 on UDP port 5415");
+    ck_assert_str_eq(report.missing, "");
+    rounds_answer(5, 0);
+    ck_assert_str_eq(report.silent_links, "");
+    rounds_answer(1, 2);
+    ck_assert_str_eq(report.silent_links, "");
+}
+END_TEST
+
 START_TEST(one_disk_under_two_paths_counts_once)
 {
     order.terms.disks_count = 2;
@@ -458,6 +496,7 @@ main(void)
                         0, 2);
     tcase_add_test(tcase, a_restart_neither_obeys_nor_clears_a_pill_for_an_earlier_boot);
     tcase_add_loop_test(tcase, the_header_of_a_disk_overrides_only_the_default_outage, 0, 2);
+    tcase_add_test(tcase, a_link_is_reported_while_only_the_others_answer);
     tcase_add_test(tcase, one_disk_under_two_paths_counts_once);
     tcase_add_test(tcase, only_an_empty_node_tests_its_watchdog);
     tcase_add_test(tcase, no_proof_comes_before_the_least_wait);

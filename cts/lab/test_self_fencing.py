@@ -199,6 +199,11 @@ class MixedLinks(LabTest):
         lab.wait(lambda: "fd00" + "00" * 13 + "02" in lab.shell(
             "node1", r"od -An -v -tx1 /var/lib/muster/guard | tr -d ' \n'"),
             "the guard has stored the second address of node2")
+        # The addresses are on the loopback interfaces, so the new link carries nothing.
+        for command in (["status"], ["fence", "check"]):
+            lab.wait(lambda command=command: "no answer from fd00:0:0:0:0:0:0:2 on UDP" in " ".join(
+                self.tool(*command).stdout.split()), f"{command} reports the link")
+        self.assertEqual(self.tool("fence", "check").returncode, 4)
 
 
 class Paused(LabTest):

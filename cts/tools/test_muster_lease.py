@@ -71,6 +71,11 @@ class Lease(OnFile):
         self.assert_check_and_audit_report("#lease-timing", "untested", "fence check --watchdog")
         self.assert_check_and_audit_report("#lease-timing", "late", "fired late in its test")
 
+    def test_check_and_audit_name_a_link_without_leases(self):
+        self.assert_check_and_audit_report("#lease-silent-links", "n2: no answer",
+                                           "grants no lease to n1 on one of its links")
+        self.assertEqual(self.json_of("audit")["tolerates"], 1)
+
     def test_why_names_a_missing_lease(self):
         self.load("lease-unarmed", "unarmed 0 0", "no-lease 3000 4188")
         self.assertIn("n2: the node has no lease: no watchdog", self.run_tool("why", "n2").stdout)

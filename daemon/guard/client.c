@@ -138,6 +138,7 @@ mu_guardd_client_status(const struct mu_settings *settings)
     field_print("timing", mu_guard_timing_name(report->timing));
     field_print("holding", report->is_holding ? "yes" : "no");
     field_print("missing", report->missing);
+    field_print("silent-link", report->silent_links);
     field_print("last-reset", report->last_reset);
     field_print("last-test", report->last_test);
     return MU_GUARDD_EXIT_OK;

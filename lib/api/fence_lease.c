@@ -43,14 +43,15 @@ lease_json(const struct mu_state *state, const struct mu_lease_status *status,
         mu_lease_read_policy(arena, state->config, state->wall_ms);
     bool is_delayed = status->wait_ms > 0 && policy.least_ms > status->wait_ms;
 
-    return json_pack("{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?, s:o?}", "state",
+    return json_pack("{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?, s:o?, s:o}", "state",
                      mu_lease_state_name(status->state), "problem", text_json(status->problem),
                      "watchdog", text_json(status->watchdog), "outage_ms",
                      time_json(status->outage_ms), "wait_ms",
                      time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness",
                      policy.witness, "disks", lines_json(status->disks), "missing",
                      lines_json(status->missing), "last_test", text_json(status->last_test),
-                     "timing", text_json(status->timing));
+                     "timing", text_json(status->timing), "silent_links",
+                     lines_json(status->silent_links));
 }
 
 /* Returns why self-fencing is off, or null. */

@@ -67,9 +67,11 @@ visit_report(struct mu_archive *archive, struct mu_guard_report *report)
     mu_archive_text(archive, &report->last_test);
     if (archive->reader && archive->reader->size == 0) {
         report->timing = MU_GUARD_TIMING_EXACT;
+        report->silent_links = "";
         return;
     }
     report->timing = mu_archive_enum(archive, report->timing, MU_GUARD_TIMING_LATE + 1);
+    mu_archive_text(archive, &report->silent_links);
 }
 
 /* A visit assigns enumerators, so it needs a copy even to write. */

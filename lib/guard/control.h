@@ -103,6 +103,8 @@ struct mu_guard_report {
 
     /* A guard of release 0.3 does not send these. */
     enum mu_guard_timing timing; /* That 'wait_ms' allows for. */
+    const char *silent_links;    /* Like 'missing', for each address without an answer of a voter
+                                    that answers at another one. */
 };
 
 /* Each encodes on 'arena'. */

@@ -189,7 +189,7 @@ datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
         return;
     }
     if (packet.type != MU_GUARD_RENEW) {
-        mu_guard_holder_reply(guard, &packet);
+        mu_guard_holder_reply(guard, &packet, &datagram->peer);
         return;
     }
     if (!key) {

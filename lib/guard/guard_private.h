@@ -14,6 +14,8 @@ enum {
     MU_GUARD_FRESH_MS = 1000,
     /* A node that returns from an outage has so long to rejoin before it is blocked. */
     MU_GUARD_REJOIN_MS = 3000,
+    /* An address is reported when its voter has answered only at others for so long. */
+    MU_GUARD_SILENT_MS = 5000,
     MU_GUARD_PEERS_MAX = 2 * MU_MEMBERS_COUNT_MAX,
 };
 
@@ -72,6 +74,7 @@ struct mu_guard_link {
     int64_t granted_ms;
     int64_t recorded_ms;
     int64_t wrong_key_ms;
+    int64_t silent_ms[MU_GUARD_LINKS_MAX]; /* A duration for each address of the voter. */
     enum mu_guard_grant grant; /* Of the newest reply. */
     uint32_t blocker_id;
     bool is_leaving;
@@ -282,7 +285,8 @@ void mu_guard_voter_forget_strangers(struct mu_guard *guard);
 bool mu_guard_voter_is_needed(const struct mu_guard *guard);
 
 /* holder.c */
-void mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply);
+void mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply,
+                           const struct mu_guard_address *from);
 /* Acts on a deadline that has passed. Comes before anything that could extend it. */
 void mu_guard_holder_check(struct mu_guard *guard);
 void mu_guard_holder_extend(struct mu_guard *guard);

@@ -174,8 +174,26 @@ link_update(struct mu_guard *guard, struct mu_guard_link *link, const struct mu_
     link->is_leaving = reply->is_leaving;
 }
 
+/* A reply comes from the address that was asked, so it proves both directions of that link. Only
+ * answered rounds count, so that the absence of a voter is not blamed on its links. */
+static void
+silence_update(struct mu_guard_link *link, const struct mu_guard_voter *voter, int64_t stamp_ms,
+               const struct mu_guard_address *from)
+{
+    int64_t round_ms = stamp_ms > link->replied_ms ? stamp_ms - link->replied_ms : 0;
+
+    for (uint32_t i = 0; voter->addresses_count > 1 && i < voter->addresses_count; i++) {
+        if (memcmp(voter->addresses[i].ip, from->ip, sizeof(from->ip)) == 0) {
+            link->silent_ms[i] = 0;
+        } else {
+            link->silent_ms[i] += round_ms < MU_GUARD_PERIOD_MS ? round_ms : MU_GUARD_PERIOD_MS;
+        }
+    }
+}
+
 void
-mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply)
+mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply,
+                      const struct mu_guard_address *from)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     const struct mu_digest *second = mu_guard_keys_second(guard, reply->voter_id);
@@ -191,6 +209,7 @@ mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *repl
         guard->holder.links[voter].wrong_key_ms = reply->stamp_ms;
         return;
     }
+    silence_update(&guard->holder.links[voter], &terms->voters[voter], reply->stamp_ms, from);
     link_update(guard, &guard->holder.links[voter], reply);
     mu_guard_revoker_reply(guard, (uint32_t)voter, reply);
     /* Only a machine whose clock has stood still can get this answer. */

@@ -100,6 +100,46 @@ mu_guard_list_missing(const struct mu_guard *guard, int64_t since_ms, const char
     return text.length > 0 ? text.data : "";
 }
 
+static void
+address_add(struct mu_text_buffer *text, const struct mu_guard_address *address)
+{
+    static const uint8_t ipv4_prefix[] = {[10] = 0xff, [11] = 0xff};
+    const uint8_t *ip = address->ip;
+
+    if (memcmp(ip, ipv4_prefix, sizeof(ipv4_prefix)) == 0) {
+        mu_text_buffer_add(text, "%d.%d.%d.%d", ip[12], ip[13], ip[14], ip[15]);
+    } else {
+        for (size_t i = 0; i < sizeof(address->ip); i += 2) {
+            mu_text_buffer_add(text, "%s%x", i > 0 ? ":" : "", (unsigned)ip[i] << 8 | ip[i + 1]);
+        }
+    }
+    mu_text_buffer_add(text, " on UDP port %d", address->port);
+}
+
+/* The list is cut short where the report would no longer fit into a packet. */
+static const char *
+silent_links_list(const struct mu_guard *guard, struct mu_arena *arena)
+{
+    const struct mu_guard_terms *terms = &guard->arming.terms;
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    for (uint32_t i = 0; i < terms->voters_count; i++) {
+        const struct mu_guard_link *link = &guard->holder.links[i];
+
+        for (uint32_t k = 0; k < terms->voters[i].addresses_count; k++) {
+            if (link->silent_ms[k] >= MU_GUARD_SILENT_MS &&
+                mu_guard_is_fresh(guard, link->replied_ms) &&
+                text.length < MU_GUARD_CONTROL_SIZE_MAX / 8) {
+                mu_text_buffer_add(&text, "%s%s: no answer from ", text.length > 0 ? "\n" : "",
+                                   terms->voters[i].name);
+                address_add(&text, &terms->voters[i].addresses[k]);
+            }
+        }
+    }
+    return text.length > 0 ? text.data : "";
+}
+
 static const char *
 with_missing(const struct mu_guard *guard, const char *problem, struct mu_arena *arena)
 {
@@ -236,6 +276,7 @@ mu_guard_make_report(const struct mu_guard *guard, struct mu_arena *arena,
         .wait_ms = is_bound ? guard->arming.binding.wait_ms : 0,
         .missing = mu_guard_list_missing(guard, fresh_since_ms(guard), "\n", arena),
         .timing = is_bound ? guard->device.timing : MU_GUARD_TIMING_EXACT,
+        .silent_links = silent_links_list(guard, arena),
         .watchdog = "",
         .last_reset = "",
         .last_test = ""};

@@ -281,6 +281,7 @@ mu_lease_read_status(const struct mu_status_node *node)
     struct mu_lease_status status = {
         .problem = attribute_get(node, MU_LEASE_ATTRIBUTE_PROBLEM),
         .missing = attribute_get(node, MU_LEASE_ATTRIBUTE_MISSING),
+        .silent_links = attribute_get(node, MU_LEASE_ATTRIBUTE_LINKS),
         .disks = attribute_get(node, MU_LEASE_ATTRIBUTE_DISKS),
         .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
         .timing = attribute_get(node, MU_LEASE_ATTRIBUTE_TIMING),

@@ -21,6 +21,7 @@
 #define MU_LEASE_ATTRIBUTE "#lease" /* "STATE OUTAGE_MS WAIT_MS". */
 #define MU_LEASE_ATTRIBUTE_PROBLEM "#lease-problem"
 #define MU_LEASE_ATTRIBUTE_MISSING "#lease-missing"
+#define MU_LEASE_ATTRIBUTE_LINKS "#lease-silent-links"
 #define MU_LEASE_ATTRIBUTE_DISKS "#lease-disks"
 #define MU_LEASE_ATTRIBUTE_WATCHDOG "#lease-watchdog"
 #define MU_LEASE_ATTRIBUTE_RESET "#lease-reset"
@@ -110,6 +111,7 @@ struct mu_lease_status {
     int64_t wait_ms;
     const char *problem;
     const char *missing;
+    const char *silent_links;
     const char *disks; /* The paths of the node's SBD disks, one per line. */
     const char *watchdog;
     const char *last_reset;

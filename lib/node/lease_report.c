@@ -18,7 +18,7 @@ static const int64_t RESEND_MS = 2000;
 /* Limits the rate at which a launch could be planned and given back. */
 static const int64_t GIVE_BACK_MS = 200;
 
-enum { ATTRIBUTES_COUNT = 9 };
+enum { ATTRIBUTES_COUNT = 10 };
 
 bool
 mu_lease_report_is_lapsed(const struct mu_core *core, const char *node)
@@ -121,6 +121,7 @@ status_make(const struct mu_core *core, const char *block)
                                           .wait_ms = report->wait_ms,
                                           .problem = report->problem,
                                           .missing = report->missing,
+                                          .silent_links = report->silent_links,
                                           .watchdog = report->watchdog,
                                           .timing = mu_guard_timing_name(report->timing),
                                           .last_reset = report->last_reset,
@@ -155,6 +156,7 @@ changes_list(struct mu_core *core, const struct mu_state_node *self,
     const struct mu_pair wanted[ATTRIBUTES_COUNT] = {
         {MU_LEASE_ATTRIBUTE_PROBLEM, status->problem},
         {MU_LEASE_ATTRIBUTE_MISSING, status->missing},
+        {MU_LEASE_ATTRIBUTE_LINKS, status->silent_links},
         {MU_LEASE_ATTRIBUTE_WATCHDOG, status->watchdog},
         {MU_LEASE_ATTRIBUTE_RESET, status->last_reset},
         {MU_LEASE_ATTRIBUTE_TEST, status->last_test},

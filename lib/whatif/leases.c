@@ -377,7 +377,9 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
 
     mu_text_buffer_init(&names, arena);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
-        const char *cause = missing_find(leases->nodes[i].status.missing, key);
+        const struct mu_lease_status *report = &leases->nodes[i].status;
+        const char *cause =
+            missing_find(absence->is_of_link ? report->silent_links : report->missing, key);
 
         if (!cause || !leases->nodes[i].is_member) {
             continue;
@@ -388,8 +390,9 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
         }
     }
     if (names.data) {
-        absence->text =
-            mu_text_make(arena, "grants no lease to %s: %s", names.data, absence->cause);
+        absence->text = mu_text_make(arena, "grants no lease to %s%s: %s", names.data,
+                                     absence->is_of_link ? " on one of its links" : "",
+                                     absence->cause);
     }
     return names.data != NULL;
 }
@@ -431,12 +434,20 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
             .node = leases->snapshot->status->nodes[i].name,
             .remedy = "check the firewall and the output of \"systemctl status muster-guard\" on "
                       "that node"};
+        struct mu_leases_absence link = {
+            .title = one.title,
+            .node = one.node,
+            .remedy = "open that port in both directions, or repair the link (corosync-cfgtool "
+                      "-s); until then, a failure of the other links can reset the nodes",
+            .is_of_link = true};
 
         if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &one)) {
             if (has_wrong_key(&one)) {
                 one.remedy = "copy Corosync's authkey to that node";
             }
             *mu_vec_add(arena, &list) = one;
+        } else if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &link)) {
+            *mu_vec_add(arena, &list) = link;
         }
     }
     return (struct mu_leases_absences){list.items, (uint32_t)list.count};

@@ -71,13 +71,15 @@ const char *mu_leases_explain(const struct mu_leases *leases, uint32_t node,
  * it is disarmed on purpose. */
 bool mu_leases_is_alone(const struct mu_leases *leases, uint32_t node);
 
-/* A voter or a disk from which members get no grant. The strings are not null, but for 'node'. */
+/* A voter or a disk from which members get no grant, at all or on one link. The strings are not
+ * null, but for 'node'. */
 struct mu_leases_absence {
     const char *title; /* That of the arbiter, or "muster-guard". */
     const char *node;  /* The node of that guard; null for an arbiter. */
     const char *cause; /* As the first of those members reports it. */
     const char *text;  /* "grants no lease to n1, n2: CAUSE". */
     const char *remedy;
+    bool is_of_link; /* The voter grants on another link. */
 };
 
 struct mu_leases_absences {

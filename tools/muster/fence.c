@@ -66,6 +66,7 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
     }
     print_list(json_object_get(lease, "disks"), "disk ");
     print_list(json_object_get(lease, "missing"), "missing: ");
+    print_list(json_object_get(lease, "silent_links"), "no lease on a link to ");
 }
 
 static void
@@ -153,7 +154,8 @@ is_good(const json_t *node)
         const json_t *lease = json_object_get(way, "lease");
 
         if (!mu_field_is_true(way, "good") || mu_field_text(lease, "problem") ||
-            json_array_size(json_object_get(lease, "missing")) > 0) {
+            json_array_size(json_object_get(lease, "missing")) > 0 ||
+            json_array_size(json_object_get(lease, "silent_links")) > 0) {
             return false;
         }
     }
