@@ -5,6 +5,7 @@
 Usage: MUSTER_TREE=TREE vm_self_fencing.py VMLAB_DIRECTORY [SCENARIO...]
 
   watchdogs  i6300esb, softdog and iTCO; the commands of sbd on Muster's disk and vice versa
+  q35        a frozen guard under the iTCO, which fires at twice its timeout
   storage    two nodes with one SBD disk run DRBD and GFS2 through the loss of either
   disk       a failover of Pacemaker with an SBD disk, "cluster adopt", and one of Muster
   diskless   the same with three nodes and diskless sbd
@@ -23,6 +24,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -99,6 +101,17 @@ primitive gfs2 ocf:heartbeat:Filesystem params device=/dev/vdb directory=/mnt/gf
 group shared dlm gfs2
 clone shareds shared meta interleave=true
 """
+# As in a guest of libvirt, the iTCO is the only watchdog. Emulation can stall musterd.
+ONLY_ITCO = """set -e
+sed -i 's/modprobe \\(softdog\\|i6300esb\\)/modprobe -a lpc_ich iTCO_wdt/g' \\
+    /etc/systemd/system/test-devices.service
+modprobe -r softdog i6300esb
+modprobe -a lpc_ich iTCO_wdt
+mkdir -p /etc/systemd/system/musterd.service.d
+printf '[Service]\\nWatchdogSec=0\\nTimeoutStartSec=600\\n' \\
+    >/etc/systemd/system/musterd.service.d/slow.conf
+cat /sys/class/watchdog/watchdog0/identity
+"""
 Guest = Any  # Of vmlab, which is imported later.
 
 
@@ -161,15 +174,21 @@ def make_image(image: test_systemd.Machine) -> None:
 
 
 @contextlib.contextmanager
-def boot(count: int) -> Iterator[list[Guest]]:
+def boot(count: int, options: list[str]) -> Iterator[list[Guest]]:
     vmlab = vm_guides.vmlab
+    plain_run = vmlab.run
+
+    def run_with_options(*words: str) -> None:
+        plain_run(*words, *(options if "qemu-system-x86_64" in words else []))
+
     guests = [vmlab.Guest(number) for number in range(1, count + 1)]
     for path in Path(vmlab.DIR).glob("*.raw"):
         path.unlink()
     try:
         for guest in guests:
             vmlab.run("mkfs.ext4", "-qF", f"{guest.base}-root.raw", "512M")
-            guest.start()
+            with mock.patch.object(vmlab, "run", run_with_options):
+                guest.start()
         for guest in guests:
             guest.wait_boot(seconds=WAIT_S)
         yield guests
@@ -177,9 +196,9 @@ def boot(count: int) -> Iterator[list[Guest]]:
         vmlab.down()
 
 
-def start(guests: list[Guest], units: str) -> None:
+def start(guests: list[Guest], units: str, totem: str = "") -> None:
     for guest in guests:
-        run(guest, f"echo '{corosync_conf(len(guests))}' >/etc/corosync/corosync.conf"
+        run(guest, f"echo '{corosync_conf(len(guests), totem)}' >/etc/corosync/corosync.conf"
                    f" && SYSTEMCTL_SKIP_SYSV=1 systemctl enable {units} && sync"
                    f" && systemctl start --no-block {units.split()[0]}")
 
@@ -380,11 +399,11 @@ def disk(guests: list[Guest]) -> None:
     adopt(guests, "--back")
 
 
-def start_muster(guests: list[Guest]) -> None:
+def start_muster(guests: list[Guest], totem: str = "", settings: str = "") -> None:
     run(guests[0], "sbd -d /dev/vda create")
-    start(guests, "musterd")
+    start(guests, "musterd", totem)
     wait(guests[0], "muster status 2>&1 | grep -q n2")
-    configure(guests[0], SERVICE + DISK)
+    configure(guests[0], SERVICE + DISK + settings)
     wait_armed(guests)
 
 
@@ -404,9 +423,33 @@ def storage(guests: list[Guest]) -> None:
         lose_storage(guests)
 
 
+def freeze(guests: list[Guest], name: str) -> Guest:
+    """The service runs on, and only the watchdog can stop it."""
+    victim = guests[1]
+    wait(victim, "test -e /run/marker")
+    report(run(victim, "muster status; :"))
+    lose(guests, victim, lambda: run(
+        victim, "systemctl kill --kill-who=main -s STOP muster-guard musterd corosync"), name)
+    return victim
+
+
+def q35(guests: list[Guest]) -> None:
+    for guest in guests:
+        run(guest, ONLY_ITCO, "iTCO_wdt")
+    start_muster(guests, "token: 15000\n", "property self-fencing-outage=30s pe-input-series-max=0")
+    victim = freeze(guests, "frozen guard, untested iTCO")
+    revive(victim)
+    wait_armed(guests)
+    wait(victim, "muster status | grep -q 'watchdog is untested'")
+    check_watchdog(guests, victim, "late")
+    wait_armed(guests)
+    run(victim, "muster resource move marker n2")
+    freeze(guests, "frozen guard, tested iTCO")
+
+
 def main() -> None:
     scenarios = {"watchdogs": (watchdogs, 2), "storage": (storage, 2), "disk": (disk, 2),
-                 "diskless": (diskless, 3)}
+                 "diskless": (diskless, 3), "q35": (q35, 2)}
     names = sys.argv[2:] or list(scenarios)
     if (len(sys.argv) < 2 or not os.path.exists(f"{sys.argv[1]}/vmlab.py")
             or not set(names) <= set(scenarios)):
@@ -424,7 +467,9 @@ def main() -> None:
         stack.callback(vmlab.run, "umount", "--lazy", f"{vmlab.LAYER}/image")
         for name in names:
             scenario, count = scenarios[name]
-            with boot(count) as guests:
+            # Without this option, the iTCO of QEMU 7.2 never fires.
+            options = ["-global", "ICH9-LPC.noreboot=off"] if name == "q35" else []
+            with boot(count, options) as guests:
                 scenario(guests)
 
 
