@@ -270,6 +270,9 @@ class Operator:
     def repair(self, is_overdue: bool) -> None:
         """A standby that is overdue has diverged, or the agent has banned it."""
         database = self.database
+        # A monitor that was cancelled can have changed the replication mode without a reload.
+        if is_overdue and not database.find_standbys("sync") and database.query("select pg_reload_conf()"):
+            self.note("reloads", "no standby is synchronous")
         for node in self.lab.nodes:
             is_locked = database.is_locked_out(node)
             if (is_locked or is_overdue and node not in database.find_standbys()) and database.copy(node):
@@ -293,12 +296,15 @@ class Operator:
         self.drained, self.maintained = [], []
         # A quick repair would hide the promotion of a stale standby.
         database.wait_for_writes(PATIENCE_S)
+        primary = database.find_primary()
         started = checked = time.monotonic()
         while not (database.verify() and len(database.find_standbys()) == 2
                    and "db-status=HS:sync" in self.run("muster node show").stdout
                    and database.wait_for_writes(1)):
             if time.monotonic() > started + RECOVERY_S:
                 raise LabError(f"the database has not recovered within {RECOVERY_S} s")
+            if primary != (found := database.find_primary()):
+                primary, checked = found, time.monotonic()
             is_overdue = time.monotonic() > checked + OVERDUE_S
             self.repair(is_overdue)
             checked = time.monotonic() if is_overdue else checked
