@@ -81,6 +81,12 @@ class LiveDrill(LabTest):
             self.assertGreater(one["predicted_ms"], 0)
             self.assertGreater(one["measured_ms"], START_MS if resource == "app" else 0)
 
+    def assert_stopped_for_promotions(self, report):
+        self.assertEqual([one["operation"]["task"] for one in report["timeline"]
+                          if one["resource"] == "db" and "operation" in one
+                          and one["operation"]["task"] != "monitor"],
+                         ["demote", "stop", "promote", "start"] * 2)
+
     def refusal(self, *words):
         revision = self.good("revisions", "--utc")
         done = self.tool("drill", "--live", *words)
@@ -125,7 +131,9 @@ class LiveDrill(LabTest):
                           ("stop", "node3"), ("start", "node2")])
 
     def test_promoted_role(self):
-        self.assert_round_trip(self.drill("db"), "db", "node2", "Promoted")
+        report = self.drill("db")
+        self.assert_round_trip(report, "db", "node2", "Promoted")
+        self.assert_stopped_for_promotions(report)
 
     def test_remote_node_and_mandatory_location(self):
         for subject, method in ("remote1", "standby"), ("edge", "ban"):
@@ -137,6 +145,7 @@ class LiveDrill(LabTest):
         report = self.drill("NODE2")
         self.assert_round_trip(report, "app", "node2")
         self.assert_round_trip(report, "db", "node2", "Promoted")
+        self.assert_stopped_for_promotions(report)
 
     def test_node_by_fencing(self):
         self.assertEqual(self.lab.events("power-asked"), [])

@@ -221,6 +221,28 @@ START_TEST(a_failback_causes_no_second_switchover)
 }
 END_TEST
 
+/* The cases: no update, an update, an update with an opt-out, and SAP HANA without an update. */
+START_TEST(a_former_primary_is_stopped_where_a_demotion_might_not_suffice)
+{
+    static const char *const databases[] = {
+        DATABASE("pacemaker:Stateful"), DATABASE("pacemaker:Stateful"),
+        DATABASE("pacemaker:Stateful meta stop-before-promote=false"), DATABASE("suse:SAPHana")};
+    const struct mu_snapshot *snapshot;
+    const struct mu_plan *plan;
+    int stops = 0;
+
+    cluster_start(2, databases[_i]);
+    scores_set("10", "5", NULL);
+    snapshot = mu_inject_node_mark(&arena, input.snapshot, input.nodes, input.nodes_count,
+                                   _i == 1 || _i == 2 ? MU_UPDATE_MARK_DONE : NULL);
+    plan = mu_sched_plan(&arena, mu_inject_attribute(&arena, snapshot, 1, "master-db", "99"), 0);
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        stops += plan->actions[i].kind == MU_ACTION_RESOURCE && plan->actions[i].task == MU_TASK_STOP;
+    }
+    ck_assert_int_eq(stops, _i % 2);
+}
+END_TEST
+
 START_TEST(a_primary_switches_over_once)
 {
     cluster_start(3, DATABASE("pacemaker:Stateful") "rsc_defaults resource-stickiness=0\n");
@@ -612,6 +634,7 @@ main(void)
     tcase_add_test(tcase, a_failed_drill_prevents_a_failback);
     tcase_add_test(tcase, the_failures_of_an_updated_node_are_cleared);
     tcase_add_test(tcase, infinite_stickiness_prevents_a_failback);
+    tcase_add_loop_test(tcase, a_former_primary_is_stopped_where_a_demotion_might_not_suffice, 0, 4);
     tcase_add_loop_test(tcase, a_failback_causes_no_second_switchover, 0, 4);
     tcase_add_test(tcase, a_primary_switches_over_once);
     tcase_add_test(tcase, a_preference_moves_a_primary_only_after_the_update);

@@ -782,6 +782,12 @@ mu_edit_clear(struct mu_doc *cib, const char *resource, const char *node,
             places_remove(&edit, promotable, node, true);
         }
     }
+    if (r == 0 && promotable && !node) {
+        const struct mu_edit_timed drill = {.kind = MU_EDIT_TIMED_DRILL, .resource = promotable};
+        bool was_set;
+
+        r = mu_edit_timed_in(&edit, &drill, &was_set);
+    }
     return mu_edit_end(&edit, r);
 }
 

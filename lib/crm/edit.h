@@ -131,6 +131,7 @@ enum mu_edit_timed_kind {
     MU_EDIT_TIMED_MAINTENANCE, /* Of a resource, a node, or all. */
     MU_EDIT_TIMED_STANDBY,     /* Of a node. */
     MU_EDIT_TIMED_RESTART,     /* Of a resource: stopped until then. */
+    MU_EDIT_TIMED_DRILL,       /* Of a resource: stop-before-promote. */
 };
 
 /* What ends by itself: a set with a date rule that wins over others, and that

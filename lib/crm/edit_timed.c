@@ -9,6 +9,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "crm/edit_private.h"
+#include "model/override.h"
 
 /* A set and the one value in it. */
 struct timed_set {
@@ -25,7 +26,11 @@ choose_for_resource(struct mu_edit *edit, const struct mu_edit_timed *timed,
 {
     struct mu_doc_element *resource =
         mu_workspace_resource(&edit->workspace, timed->resource);
-    bool is_restart = timed->kind == MU_EDIT_TIMED_RESTART;
+    static const struct {
+        const char *word, *name, *value;
+    } kinds[] = {[MU_EDIT_TIMED_MAINTENANCE] = {"maintenance", "maintenance", "true"},
+                 [MU_EDIT_TIMED_RESTART] = {"restart", "target-role", "Stopped"},
+                 [MU_EDIT_TIMED_DRILL] = {"drill", MU_OVERRIDE_STOP_FIRST, "true"}};
 
     mu_assert(timed->kind != MU_EDIT_TIMED_STANDBY);
     if (!resource && !timed->until) {
@@ -37,11 +42,10 @@ choose_for_resource(struct mu_edit *edit, const struct mu_edit_timed *timed,
     }
     set->object = mu_edit_topmost(resource);
     set->tag = "meta_attributes";
-    set->id = mu_text_make(&edit->arena, "cli-%s-%s",
-                           is_restart ? "restart" : "maintenance",
+    set->id = mu_text_make(&edit->arena, "cli-%s-%s", kinds[timed->kind].word,
                            mu_doc_get(set->object, "id"));
-    set->name = is_restart ? "target-role" : "maintenance";
-    set->value = is_restart ? "Stopped" : "true";
+    set->name = kinds[timed->kind].name;
+    set->value = kinds[timed->kind].value;
     return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "explain/why.h"
 #include "explain/why_bundle.h"
 #include "model/names.h"
+#include "model/override.h"
 #include "model/rule_date.h"
 #include "sched/location.h"
 #include "sched/node_state.h"
@@ -497,6 +498,14 @@ dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                             : mu_text_make(why->arena, " (%+d)", (int)score));
 }
 
+static const char *
+location_text(const struct mu_why *why, const char *id, int32_t score, uint32_t node)
+{
+    return strcmp(id, MU_OVERRIDE_STOP_FIRST) == 0
+               ? "the former primary must be stopped during a promotion (" MU_OVERRIDE_STOP_FIRST ")"
+               : mu_text_make(why->arena, "location %s %s", id, wish_word(why, score, node));
+}
+
 /* A clone has its instances. */
 static const char *
 enough_text(const struct mu_why *why, const struct mu_plan_reason *reason)
@@ -727,8 +736,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_NONE:
         break;
     case MU_REASON_LOCATION:
-        return mu_text_make(arena, "location %s %s", reason->source,
-                            wish_word(why, score, node));
+        return location_text(why, reason->source, score, node);
     case MU_REASON_RULE:
         return rule_text(why, reason, node);
     case MU_REASON_HEALTH:
@@ -798,6 +806,9 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
 
     switch (reason->kind) {
     case MU_REASON_LOCATION:
+        if (strcmp(reason->source, MU_OVERRIDE_STOP_FIRST) == 0) {
+            return NULL;
+        }
         return strncmp(reason->source, "cli-", 4) == 0
                    ? mu_text_make(why->arena, "muster resource clear %s", bundle ? bundle : id)
                    : mu_text_make(why->arena, "muster configure delete %s", reason->source);

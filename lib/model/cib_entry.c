@@ -108,6 +108,9 @@ pair_read(const struct mu_doc_element *pair)
     if (mu_override_read_pair(scope, entry.name, attribute_get(pair, "value"), &entry.is_active)) {
         entry.kind = strcmp(entry.name, "target-role") == 0 ? MU_CIB_ENTRY_TARGET_ROLE
                                                             : MU_CIB_ENTRY_OVERRIDE;
+    } else if (strcmp(entry.name, MU_OVERRIDE_STOP_FIRST) == 0 && mu_doc_first_named(set, "rule")) {
+        entry.kind = MU_CIB_ENTRY_OVERRIDE; /* That of a live drill. */
+        entry.is_active = true;
     } else if (scope != MU_SCOPE_RESOURCE && !mu_option_find(scope, entry.name) &&
                !has_prefix(entry.name, "job-queue-")) {
         entry.kind = MU_CIB_ENTRY_RECORD;

@@ -68,7 +68,9 @@ blocks_read(struct list *list, const struct mu_config_blocks *blocks,
                 value = block->pairs[k].value;
             }
         }
-        if (value && says_so(value, sign)) {
+        if (value && says_so(value, sign) &&
+            (sign->kind != MU_OVERRIDE_DRILL ||
+             (block->id && has_start(block->id, "cli-drill-")))) {
             item = mu_vec_add(list->arena, &list->items);
             *item = *about;
             item->kind = sign->kind;
@@ -120,6 +122,8 @@ location_read(struct list *list, const struct mu_config_location *location)
 struct mu_overrides
 mu_override_list(struct mu_arena *arena, const struct mu_config *config)
 {
+    /* Not among of_resources: outside a drill, this attribute is an ordinary setting. */
+    static const struct sign of_drill = {MU_OVERRIDE_DRILL, MU_OVERRIDE_STOP_FIRST, true};
     struct list list = {.arena = arena, .config = config};
     struct mu_override about = {.resource = MU_CONFIG_NONE};
 
@@ -141,6 +145,7 @@ mu_override_list(struct mu_arena *arena, const struct mu_config *config)
             blocks_read(&list, &config->resources[i].meta, &of_resources[k],
                         &about);
         }
+        blocks_read(&list, &config->resources[i].meta, &of_drill, &about);
     }
     for (uint32_t i = 0; i < config->locations_count; i++) {
         location_read(&list, &config->locations[i]);
@@ -191,6 +196,8 @@ mu_override_word(enum mu_override_kind kind)
         return "restart";
     case MU_OVERRIDE_STOP_ALL:
         return "stop-all";
+    case MU_OVERRIDE_DRILL:
+        return "drill";
     }
     mu_unreachable();
 }

@@ -24,6 +24,8 @@
 #include "model/option.h"
 
 #define MU_OVERRIDE_ONCE "cli-prefer-once-"
+/* A meta attribute, and the ID of the bans that sched/switchover.h derives from it. */
+#define MU_OVERRIDE_STOP_FIRST "stop-before-promote"
 
 enum mu_override_kind {
     MU_OVERRIDE_MOVE,        /* 'resource' belongs on 'node'. */
@@ -34,6 +36,7 @@ enum mu_override_kind {
     MU_OVERRIDE_UNMANAGED,   /* 'resource'. */
     MU_OVERRIDE_RESTART,     /* 'resource' is stopped, to be started again. */
     MU_OVERRIDE_STOP_ALL,    /* stop-all-resources */
+    MU_OVERRIDE_DRILL,       /* A live drill has set stop-before-promote for 'resource'. */
 };
 
 struct mu_override {

@@ -6,6 +6,7 @@
 #include "sched/converge.h"
 #include "sched/probe_gate.h"
 #include "sched/start_delay.h"
+#include "sched/switchover.h"
 
 const struct mu_plan *
 mu_sched_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigned flags,
@@ -20,6 +21,7 @@ mu_sched_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigne
     if (flags & MU_SCHED_IDLE) {
         plan = mu_converge_plan(arena, snapshot, plan);
     }
+    plan = mu_switchover_plan(arena, snapshot, flags, annotator, plan);
     plan = mu_probe_gate_order(arena, snapshot, plan);
     return flags & MU_SCHED_AHEAD ? plan : mu_start_delay_apply(arena, snapshot, plan);
 }

@@ -17,6 +17,7 @@ clear_of(const struct mu_override *one, const char *resource,
     switch (one->kind) {
     case MU_OVERRIDE_MOVE:
     case MU_OVERRIDE_BAN:
+    case MU_OVERRIDE_DRILL:
         return mu_text_make(scratch, "muster resource clear %s", resource);
     case MU_OVERRIDE_MAINTENANCE:
         return resource ? mu_text_make(scratch,

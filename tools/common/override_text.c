@@ -94,6 +94,7 @@ mu_override_text_sentence(const json_t *override, struct mu_arena *arena)
         {"stopped", "is kept stopped", false},
         {"unmanaged", "is unmanaged", false},
         {"restart", "is being restarted", false},
+        {"drill", "is in a live drill", false},
         {"stop-all", "keeps all resources stopped", false},
     };
     const char *kind = mu_field_text(override, "kind");

@@ -11,6 +11,7 @@
 #include "explain/annotate.h"
 #include "explain/why.h"
 #include "model/names.h"
+#include "model/override.h"
 #include "tools/common/read_cib.h"
 #include "sched/sched.h"
 #include "show/show.h"
@@ -704,8 +705,21 @@ downtimes_join_json(struct mu_arena *arena, const struct mu_snapshot *const snap
     return services;
 }
 
+/* Tells whether the plan keeps a former primary stopped, which the next plan starts. */
+static bool
+is_switching(const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->reasons_count; i++) {
+        if (plan->reasons[i].kind == MU_REASON_LOCATION &&
+            strcmp(plan->reasons[i].source, MU_OVERRIDE_STOP_FIRST) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Adds 'plan', and the plan that follows when the cluster reverts the change, has cleared
- * failures or has connected remote nodes, to 'answer' or, if that is null, to 'text'. */
+ * failures, has switched over or has connected remote nodes, to 'answer' or else to 'text'. */
 static void
 add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
           const struct mu_plan *plan, json_t *answer, struct mu_text_buffer *text)
@@ -718,7 +732,7 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
 
     mu_text_buffer_init(&own, arena);
     if (edit->reverts_to ||
-        (!move && (is_clearing(plan) || is_connecting(arena, snapshot, plan)))) {
+        (!move && (is_clearing(plan) || is_switching(plan) || is_connecting(arena, snapshot, plan)))) {
         later = mu_inject_plan(arena, snapshot, plan);
         later->config = edit->reverts_to ? edit->reverts_to : later->config;
         next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
@@ -740,12 +754,13 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
         }
     } else if (next) {
         write_actions(edit->tool, snapshot, plan, "", &own);
-        if (!edit->reverts_to) {
+        if (!edit->reverts_to && !is_switching(plan)) {
             write_downtimes(snapshot, plan, &own);
         }
         write_actions(edit->tool, later, next,
                       edit->reverts_to    ? "after that, the change is reverted, and "
                       : is_clearing(plan) ? "with the failures cleared, "
+                      : is_switching(plan) ? "after the promotion, "
                                           : "with the remote nodes connected, ",
                       &own);
         write_outcome(later, next, &own);

@@ -369,6 +369,13 @@ overrides_set(struct mu_live_drill *drill, int phase)
     return true;
 }
 
+/* After an interruption a promoted role can still move, so its protection is left to expire. */
+static bool
+overrides_end(struct mu_live_drill *drill)
+{
+    return overrides_set(drill, is_interrupted ? MU_LIVE_DRILL_BETWEEN : MU_LIVE_DRILL_PHASES);
+}
+
 static int
 failover_start(struct mu_live_drill *drill)
 {
@@ -404,7 +411,7 @@ failback_run(struct mu_live_drill *drill)
     mu_tool_say(drill->tool, "failing back to node \"%s\"", drill->origin);
     drill->phases[MU_LIVE_DRILL_FAILBACK].started_ms =
         drill->phases[MU_LIVE_DRILL_FAILOVER].ended_ms;
-    is_complete = overrides_set(drill, MU_LIVE_DRILL_PHASES) && goal_await(drill, GOAL_READY);
+    is_complete = overrides_set(drill, MU_LIVE_DRILL_BETWEEN) && goal_await(drill, GOAL_READY);
     for (size_t i = 0; i < drill->services.count; i++) {
         struct mu_live_drill_service *service = &drill->services.items[i];
 
@@ -412,7 +419,7 @@ failback_run(struct mu_live_drill *drill)
     }
     is_complete = is_complete && overrides_set(drill, MU_LIVE_DRILL_FAILBACK) &&
                   goal_await(drill, GOAL_HOME);
-    if (overrides_set(drill, MU_LIVE_DRILL_PHASES) && is_complete) {
+    if (overrides_end(drill) && is_complete) {
         (void)goal_await(drill, GOAL_HEALTHY);
     }
     phase_finish(drill, MU_LIVE_DRILL_FAILBACK, is_complete);
@@ -466,8 +473,9 @@ drill_execute(struct mu_live_drill *drill)
     if (is_fencing_pending(drill)) {
         finding_add(drill, "the fencing is still pending, and cannot be withdrawn: the node is reset "
                            "as soon as a fence device works; see RECOVERY in muster-drill-live(8)");
-    } else if (is_interrupted) {
-        (void)overrides_set(drill, MU_LIVE_DRILL_PHASES);
+    }
+    if (is_fencing_pending(drill) || is_interrupted) {
+        (void)overrides_end(drill);
     } else {
         failback_run(drill);
     }

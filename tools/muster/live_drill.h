@@ -24,7 +24,12 @@ enum mu_live_drill_method {
     MU_LIVE_DRILL_FENCE,
 };
 
-enum { MU_LIVE_DRILL_FAILOVER, MU_LIVE_DRILL_FAILBACK, MU_LIVE_DRILL_PHASES };
+enum {
+    MU_LIVE_DRILL_FAILOVER,
+    MU_LIVE_DRILL_FAILBACK,
+    MU_LIVE_DRILL_PHASES,
+    MU_LIVE_DRILL_BETWEEN, /* Only for overrides: nothing is pinned, but a role can return. */
+};
 
 /* What one phase does to a service. */
 struct mu_live_drill_effect {
@@ -40,6 +45,7 @@ struct mu_live_drill_service {
     const char *top;   /* The outermost resource that contains the primitive. */
     json_t *home;      /* Its nodes before the drill, each with its host: {NODE: HOST}. */
     bool is_promoted;  /* The service is the promoted role. */
+    bool needs_stop;   /* The drill sets stop-before-promote for it. */
     bool has_copies;   /* Its instances are interchangeable, and are not moved back. */
     bool is_tested;    /* It must leave the origin. */
     bool is_stopping;  /* It has no other node, which --allow-stop has accepted. */

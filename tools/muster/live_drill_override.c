@@ -65,6 +65,23 @@ return_add(const struct mu_live_drill *drill, const struct mu_live_drill_service
     return mu_edit_move(cib, &place, report);
 }
 
+/* Nothing tells whether an agent's demote stops writes, and a drill must not find that out. */
+static int
+stops_add(const struct mu_live_drill *drill, const char *until, struct mu_doc *cib,
+          struct mu_report *report)
+{
+    struct mu_edit_timed timed = {
+        .kind = MU_EDIT_TIMED_DRILL,
+        .until = until ? until : mu_moment_text(drill->tool, mu_tool_now_ms() + LIFETIME_MAX_MS)};
+    int error = 0;
+
+    for (size_t i = 0; i < drill->services.count && !error; i++) {
+        timed.resource = drill->services.items[i].top;
+        error = drill->services.items[i].needs_stop ? mu_edit_timed(cib, &timed, report) : 0;
+    }
+    return error;
+}
+
 int
 mu_live_drill_add_overrides(const struct mu_live_drill *drill, int phase, const char *until,
                             struct mu_doc *cib)
@@ -83,6 +100,9 @@ mu_live_drill_add_overrides(const struct mu_live_drill *drill, int phase, const 
         if (service->is_returning && !mu_live_drill_find_override(drill, service->top)) {
             error = return_add(drill, service, until, cib, &report);
         }
+    }
+    if (!error && phase != MU_LIVE_DRILL_PHASES) {
+        error = stops_add(drill, until, cib, &report);
     }
     if (error) {
         mu_diagnostic_report(drill->tool, NULL, "", &report, true);

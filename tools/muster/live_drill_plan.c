@@ -6,6 +6,7 @@
 #include "api/fence_answers.h"
 #include "crm/edit.h"
 #include "explain/annotate.h"
+#include "model/params.h"
 #include "sched/intent.h"
 #include "show/hazard.h"
 #include "tools/common/arguments.h"
@@ -301,11 +302,43 @@ services_list(struct mu_live_drill *drill, const struct mu_forecast *now)
 }
 
 static void
-effects_predict(struct mu_live_drill *drill, const struct mu_forecast *forecast, int phase)
+replan(struct mu_forecast *forecast, const struct mu_snapshot *snapshot)
+{
+    forecast->snapshot = snapshot;
+    forecast->plan = mu_annotate_plan(forecast->arena, snapshot, MU_SCHED_AHEAD);
+}
+
+/* Marks the promoted roles that the failover moves, unless the configuration has decided. */
+static int
+stops_choose(struct mu_live_drill *drill, const struct mu_doc *cib)
+{
+    struct mu_forecast away = {0};
+    int code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &away);
+
+    for (size_t i = 0; i < drill->services.count && !code; i++) {
+        struct mu_live_drill_service *service = &drill->services.items[i];
+        const struct mu_params_context context = {
+            .config = away.snapshot->config,
+            .resource = mu_config_find_resource(away.snapshot->config, service->id),
+            .now_ms = away.snapshot->now_ms};
+        json_t *nodes = nodes_list(&away, service, true);
+
+        service->needs_stop = service->is_promoted &&
+                              (service->is_tested || !json_equal(nodes, service->home)) &&
+                              !mu_params_meta(&context, MU_OVERRIDE_STOP_FIRST, NULL);
+        json_decref(nodes);
+    }
+    return code;
+}
+
+/* Advances 'forecast' by one plan, because a former primary starts only in the next plan. */
+static void
+effects_predict(struct mu_live_drill *drill, struct mu_forecast *forecast, int phase)
 {
     struct mu_arena *arena = &drill->tool->arena;
     const struct mu_downtimes *all = mu_downtime_make(arena, forecast->snapshot, forecast->plan);
 
+    replan(forecast, mu_inject_plan(arena, forecast->snapshot, forecast->plan));
     for (size_t i = 0; i < drill->services.count; i++) {
         struct mu_live_drill_service *service = &drill->services.items[i];
         struct mu_live_drill_effect *effect = &service->effects[phase];
@@ -385,13 +418,6 @@ services_check(const struct mu_live_drill *drill, const struct mu_config *config
                                                  "specify another resource or node", drill->origin);
     }
     return code;
-}
-
-static void
-replan(struct mu_forecast *forecast, const struct mu_snapshot *snapshot)
-{
-    forecast->snapshot = snapshot;
-    forecast->plan = mu_annotate_plan(forecast->arena, snapshot, MU_SCHED_AHEAD);
 }
 
 /* The order of the nodes depends on which remote nodes have an entry in the configuration. */
@@ -474,7 +500,8 @@ mu_live_drill_plan(struct mu_live_drill *drill, const char *name)
     }
     if (!code) {
         services_list(drill, &now);
-        code = phases_predict(drill, edit.doc);
+        code = stops_choose(drill, edit.doc);
+        code = code ? code : phases_predict(drill, edit.doc);
     }
     if (!code) {
         versions_read(drill);

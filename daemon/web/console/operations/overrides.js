@@ -19,6 +19,7 @@ const kindOf = ({kind, resource, node}) => ({
   standby: ["is in standby", "Bring online", {do: "online", node}],
   stopped: ["is kept stopped", "Start", {do: "start", resource}],
   restart: ["is being restarted", "Start", {do: "start", resource}],
+  drill: ["is in a live drill"],
   unmanaged: ["is unmanaged", "Manage", {do: "manage", resource}],
   "stop-all": ["keeps all resources stopped", "Start all resources", {do: "stop-all-end"}],
 })[kind] ?? [`has the override ${kind}`];
