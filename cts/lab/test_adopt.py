@@ -273,7 +273,8 @@ class Adopt(PacemakerTest):
         before = self.processes()
         reader, writer, end = self.clients()
 
-        self.assertIn("disable --now pacemaker", first.run("muster cluster adopt --dry-run"))
+        self.assertRegex(first.run("muster cluster adopt --dry-run"),
+                         "(?s)disable --now pacemaker.*muster-pacemaker-compat")
         first.run("systemctl is-active pacemaker")
         self.fail_and_cancel()
         self.assertEqual(self.processes(), before)

@@ -50,6 +50,15 @@ class Check(CheckTest):
                  if "cannot run" in one["text"]]
         self.assertEqual(sorted(found), ["node1", "node2"])
 
+    def test_a_hook_that_cannot_reach_the_cluster_is_found_on_each_node(self):
+        self.lab.shell("node1", "for one in /usr/local/libexec /usr/libexec; do test ! -d $one/muster "
+                                "|| ln -sf $one/muster/pcmk/cibadmin /usr/sbin/cibadmin; done")
+        self.configure("primitive disk ocf:lab:drbd\nlocation away disk -inf: node3\n"
+                       "property stonith-enabled=false\n")
+        self.assertEqual([(one["what"], one["risk"])
+                          for one in self.told(self.findings(), "/usr/sbin/cibadmin")],
+                         [("node2", "high")])
+
     def test_addresses_and_fencing_are_judged(self):
         self.configure("primitive a IPaddr2 params ip=127.9.9.9 nic=lo\n"
                        "primitive b IPaddr2 params ip=127.9.9.9 nic=lo\n"

@@ -8,6 +8,7 @@ import os
 import re
 import subprocess
 import sys
+import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -480,6 +481,16 @@ class TextTest(OnFile):
         self.refused("configure", "load", "update", "-", holds="128",
                      text="".join(f"node n{i}\n" for i in range(130)))
         self.good("configure", "show")
+
+    @unittest.skipIf(os.path.islink("/usr/sbin/crm_attribute"), "the system's commands are Muster's")
+    def test_verify_names_what_calls_pacemaker_by_its_path(self):
+        for name, line in (("SAPHana", ""), ("Own", "TOOL=/usr/sbin/crm_attribute"),
+                           ("Other", "# /usr/sbin/crm_attribute")):
+            os.chmod(self.write(f"ocf/resource.d/heartbeat/{name}",
+                                f"#!/bin/sh\n{line}\necho '<resource-agent/>'\n"), 0o755)
+            self.good("configure", "primitive", name, f"ocf:heartbeat:{name}")
+        self.assertEqual([line.split('"')[1] for line in self.run_tool("verify").stderr.splitlines()
+                          if "muster-pacemaker-compat" in line], ["SAPHana", "Own"])
 
     def test_an_endless_input_is_named(self):
         with subprocess.Popen(["yes", WEB], stdout=subprocess.PIPE) as endless:

@@ -18,9 +18,11 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "daemon/exec/agent_unit.h"
+#include "model/hook.h"
 #include "model/twin.h"
 #include "sys/agent.h"
 #include "sys/agent_lease.h"
+#include "sys/pcmk_command.h"
 
 enum { ARENA_SIZE_MAX = 1 << 17, PATH_SIZE = 512, SERVICES_SIZE_MAX = 64 << 20 };
 
@@ -281,6 +283,24 @@ services_build(const struct mu_host_facts_context *context)
     return rows;
 }
 
+/* The resources whose hooks cannot reach Muster on this machine. */
+static json_t *
+broken_hooks_build(const struct mu_host_facts_context *context)
+{
+    json_t *ids = json_array();
+
+    for (uint32_t i = 0; i < context->resources_count; i++) {
+        const struct mu_config_resource *primitive = &context->resources[i];
+        const struct mu_hook *hook = mu_hook_find(primitive->type);
+
+        if (hook && primitive->agent_class == MU_AGENT_OCF &&
+            !mu_pcmk_command_is_ours(hook->command)) {
+            (void)json_array_append_new(ids, json_string(primitive->id));
+        }
+    }
+    return ids;
+}
+
 json_t *
 mu_host_facts_make(const struct mu_host_facts_context *context)
 {
@@ -293,6 +313,7 @@ mu_host_facts_make(const struct mu_host_facts_context *context)
         "disks", disks_build(context), "addresses", addresses_build(), "units",
         units_build(context), "services", services_build(context));
 
+    (void)json_object_set_new(facts, "broken_hooks", broken_hooks_build(context));
     (void)json_object_set_new(facts, "exports_logs", json_true());
     if (facts && uname(&system) == 0) {
         (void)json_object_set_new(facts, "hostname", json_string(system.nodename));

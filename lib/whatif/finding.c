@@ -10,6 +10,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "model/device.h"
+#include "model/hook.h"
 #include "model/override.h"
 #include "model/pace.h"
 #include "model/params.h"
@@ -692,6 +693,23 @@ judge_services(const struct mu_finding_view *view,
 }
 
 static void
+judge_hooks(const struct mu_snapshot *snapshot, const struct mu_machine *machine,
+            struct mu_findings *findings)
+{
+    for (uint32_t i = 0; i < machine->broken_hooks_count; i++) {
+        const char *id = machine->broken_hooks[i];
+        uint32_t index = mu_config_find_resource(snapshot->config, id);
+        const struct mu_hook *hook =
+            index == MU_CONFIG_NONE ? NULL : mu_hook_find(snapshot->config->resources[index].type);
+
+        if (hook && may_run_on(snapshot, index, node_find(snapshot, machine))) {
+            mu_finding_add(findings, MU_RISK_HIGH, machine->node, MU_HOOK_REMEDY,
+                           "resource \"%s\": %s", id, mu_hook_describe(findings->arena, hook));
+        }
+    }
+}
+
+static void
 judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
                     struct mu_findings *findings)
 {
@@ -1012,6 +1030,7 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         }
         judge_agents(view->snapshot, machine, findings);
         judge_services(view, machine, findings);
+        judge_hooks(view->snapshot, machine, findings);
         judge_quorum_device(machine, members, findings);
         judge_alerts(machine, findings);
         judge_clock(machine, findings);

@@ -100,6 +100,8 @@ struct mu_machine {
     uint32_t addresses_count;
     const char *const *units; /* Managed by the cluster, yet started at boot. */
     uint32_t units_count;
+    const char *const *broken_hooks; /* IDs of primitives; see model/hook.h. */
+    uint32_t broken_hooks_count;
     const struct mu_machine_service *services;
     uint32_t services_count;
     const struct mu_machine_quorum *quorum; /* Null: unknown. */

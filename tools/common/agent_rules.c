@@ -10,7 +10,9 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "doc/doc.h"
+#include "model/hook.h"
 #include "model/names.h"
+#include "sys/pcmk_command.h"
 #include "tools/common/agents.h"
 
 struct mu_agent_rules_answer {
@@ -135,10 +137,28 @@ lack_find(const char *type)
                : NULL;
 }
 
+const char *
+mu_agent_rules_find_lack(const struct mu_agent_rules *rules, const char *provider, const char *type)
+{
+    struct mu_arena *arena = rules->arena;
+    const struct mu_hook *known = mu_hook_find(type);
+    struct mu_hook hook = {.caller = "the agent", .harm = "the call fails"};
+
+    if (known && !rules->skips_hooks && !mu_pcmk_command_is_ours(known->command)) {
+        hook = *known;
+    } else if (!known && provider) {
+        hook.command = mu_pcmk_command_find_foreign(
+            arena, mu_text_make(arena, "%s/resource.d/%s/%s", mu_agents_ocf_root(), provider, type));
+    }
+    return hook.command ? mu_text_make(arena, "%s; " MU_HOOK_REMEDY, mu_hook_describe(arena, &hook))
+                        : lack_find(type);
+}
+
 static const struct mu_verify_agent *
-agent_ask(struct mu_arena *arena, const struct mu_agents_name *name)
+agent_ask(const struct mu_agent_rules *rules, const struct mu_agents_name *name)
 {
     static const struct mu_verify_agent service = {0};
+    struct mu_arena *arena = rules->arena;
     struct mu_verify_agent *agent;
     struct mu_doc *doc = NULL;
     size_t size = 0;
@@ -158,7 +178,7 @@ agent_ask(struct mu_arena *arena, const struct mu_agents_name *name)
     parameters_read(arena, mu_doc_root(doc),
                     strcmp(name->class_name, "stonith") == 0, agent);
     actions_read(arena, mu_doc_root(doc), agent);
-    agent->lack = lack_find(name->type);
+    agent->lack = mu_agent_rules_find_lack(rules, name->provider, name->type);
     mu_doc_free(doc);
     return agent;
 }
@@ -182,7 +202,7 @@ mu_agent_rules_find(void *context, const char *class_name, const char *provider,
         *answer = (struct mu_agent_rules_answer){
             .next = rules->answers,
             .name = text,
-            .agent = agent_ask(rules->arena, &name),
+            .agent = agent_ask(rules, &name),
         };
         rules->answers = answer;
     }

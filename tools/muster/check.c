@@ -182,6 +182,8 @@ machine_read(struct check *check, struct mu_machine *machine,
                    &machine->addresses_count);
     machine->units = texts_read(check, json_object_get(facts, "units"),
                                 &machine->units_count);
+    machine->broken_hooks =
+        texts_read(check, json_object_get(facts, "broken_hooks"), &machine->broken_hooks_count);
     machine->agents = agents_read(check, json_object_get(facts, "agents"),
                                   "resource", &machine->agents_count);
     machine->alerts = agents_read(check, json_object_get(facts, "alerts"),
@@ -261,7 +263,7 @@ has_remote_machine(const struct check *check)
 static void
 judge_language(struct check *check, const struct mu_doc *doc)
 {
-    struct mu_agent_rules rules = {.arena = &check->tool->arena};
+    struct mu_agent_rules rules = {.arena = &check->tool->arena, .skips_hooks = !check->tool->file};
     struct mu_validate_options options = {.skips_unit_stops = !check->tool->file};
     struct mu_report report;
 

@@ -93,6 +93,7 @@ change(struct mu_adopt *adopt, const struct mu_doc *cib)
     }
     adopt->changed_count = mu_adopt_count_absent(adopt, cib);
     plan_print(adopt, cib);
+    mu_adopt_warn_of_hooks(adopt, cib);
     if (adopt->is_first && adopt->to.manager.is_ours) {
         mu_output_line("Members of the group haclient keep their access; see "
                        "muster-security(7).");

@@ -68,6 +68,10 @@ const char *mu_adopt_find_others(const struct mu_adopt *adopt,
 /* Checks that this node can change from the manager whose CIB is 'cib'. */
 int mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib);
 
+/* Warns of what will still call Pacemaker's commands after the handover. That is no reason to
+ * refuse, because Muster's commands can replace them only when Pacemaker has stopped. */
+void mu_adopt_warn_of_hooks(const struct mu_adopt *adopt, const struct mu_doc *cib);
+
 /* adopt_unit.c */
 
 /* 'verb' is that of systemctl; enable and disable also start and stop. */

@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "sys/pcmk_command.h"
+#include "tools/common/agent_rules.h"
+#include "tools/common/output.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/handover.h"
@@ -122,6 +125,32 @@ nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
         }
     }
     return MU_TOOL_OK;
+}
+
+void
+mu_adopt_warn_of_hooks(const struct mu_adopt *adopt, const struct mu_doc *cib)
+{
+    const struct mu_agent_rules rules = {.arena = &adopt->tool->arena};
+    const struct mu_doc_element *root = mu_doc_root(cib);
+
+    if (!adopt->to.manager.is_ours || mu_pcmk_command_is_ours("crm_attribute")) {
+        return;
+    }
+    mu_output_line("Hooks and scripts that call Pacemaker's commands in /usr/sbin will fail "
+                   "until you install muster-pacemaker-compat after the handover.");
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        const char *provider = mu_doc_get(one, "provider");
+        const char *type = mu_doc_get(one, "type");
+        const char *lack =
+            provider && type && (mu_doc_is(one, "primitive") || mu_doc_is(one, "template"))
+                ? mu_agent_rules_find_lack(&rules, provider, type)
+                : NULL;
+
+        if (lack) {
+            mu_tool_warn(adopt->tool, "resource \"%s\", after the handover: %s",
+                         mu_doc_get(one, "id"), lack);
+        }
+    }
 }
 
 int
