@@ -303,6 +303,37 @@ exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"
         self.assertIn("value=2", self.good("resource", "failcount", "counted",
                                            "show", "node1"))
 
+    def test_fail_counts_and_cleanups_follow_crmsh(self):
+        def count(*words):
+            self.good("resource", *words)
+            return self.good("resource", "failcount", "b", "show", "node1").split("=")[-1].strip()
+
+        self.define("a", "b")
+        self.good("configure", "group", "g", "a", "b")
+        self.assertEqual(count("failcount", "b", "set", "node1", "2", "monitor", "5s"), "2")
+        self.assertEqual(count("failcount", "b", "set", "node1", "0"), "0")
+        self.assertEqual(count("failcount", "b", "set", "node1", "3"), "3")
+        self.assertEqual(count("cleanup", "a", "force"), "3")
+        self.assertEqual(count("cleanup", "a"), "0")
+
+    def test_one_lifetime_of_standby_replaces_the_other(self):
+        self.good("node", "status-attr", "node2", "set", "standby", "off")
+        for lifetime in "forever", "reboot", "forever":
+            self.good("node", "standby", "node2", lifetime)
+            status = self.status()
+            self.assertEqual([one["name"] for one in status["nodes"] if one["standby"]], ["node2"])
+            self.assertEqual(["ends" in one for one in status["overrides"]], [lifetime == "reboot"])
+
+    def test_a_forced_move_bans_the_current_node(self):
+        self.define("a")
+        for has_target in False, True:
+            target, [home] = self.other("a"), self.place("a")
+            self.assertIn(f"stays banned from {home}",
+                          self.said("resource", "move", "a", *[target] * has_target, "force"))
+            self.assertNotIn(self.place("a"), ([], [home]))
+            self.good("resource", "clear", "a", "--wait")
+        self.assert_nothing_left()
+
     def test_shutdown_of_the_operating_system_drains(self):
         self.define("a", "b", "c")
         node = [name for name in self.lab.nodes if name != "node1"

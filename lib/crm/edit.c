@@ -18,13 +18,6 @@ struct place {
     bool is_any;        /* Any set of that tag will do. */
 };
 
-/* A meta attribute to set, and the one that would contradict it, or null. */
-struct meta {
-    const char *name;
-    const char *value;
-    const char *conflict;
-};
-
 int
 mu_edit_begin(struct mu_edit *edit, struct mu_doc *cib,
               struct mu_report *report)
@@ -87,26 +80,52 @@ pair_remove(struct mu_edit *edit, struct mu_doc_element *object,
     }
 }
 
-/* Removes the attribute 'name' from everything in 'container', where it would
- * win over the container's own. */
-static void
-inner_remove(struct mu_edit *edit, struct mu_doc_element *container,
-             const char *name)
+/* Removes the attribute 'name' of 'resource', if it has one and 'meta' permits that. */
+static bool
+pair_remove_asking(struct mu_edit *edit, struct mu_doc_element *resource, const char *name,
+                   const struct mu_edit_meta *meta)
 {
-    struct mu_doc_element *element = container;
+    bool is_cloned = mu_edit_topmost(resource) != resource && strcmp(name, meta->name) == 0;
 
-    while (element) {
-        if (element != container &&
-            mu_kinds_is_resource(mu_kinds_of(element)) &&
-            pair_find(element, "meta_attributes", name)) {
-            mu_report_info(edit->workspace.report, mu_doc_get(element, "id"),
+    if (!pair_find(resource, "meta_attributes", name) ||
+        (!is_cloned && meta->may_remove &&
+         !meta->may_remove(meta->context, mu_doc_get(resource, "id"), name))) {
+        return false;
+    }
+    pair_remove(edit, resource, name);
+    return true;
+}
+
+/* Removes what would win over 'meta' of 'container': the conflicting attribute, and the same
+ * attribute of everything inside. */
+static void
+rivals_remove(struct mu_edit *edit, struct mu_doc_element *container,
+              const struct mu_edit_meta *meta)
+{
+    const char *conflict = strcmp(meta->name, "maintenance") == 0  ? "is-managed"
+                           : strcmp(meta->name, "is-managed") == 0 ? "maintenance"
+                                                                   : NULL;
+
+    for (struct mu_doc_element *one = container; one; one = mu_doc_walk(one, container)) {
+        const char *id = mu_doc_get(one, "id");
+        /* A member's protection ends only with consent. */
+        bool may_conflict =
+            one == container || (meta->may_remove && mu_doc_is(mu_doc_parent(one), "group"));
+
+        if (!mu_kinds_is_resource(mu_kinds_of(one))) {
+            continue;
+        }
+        if (conflict && may_conflict && pair_remove_asking(edit, one, conflict, meta)) {
+            mu_report_info(edit->workspace.report, id,
+                           "removed the conflicting attribute %s from resource \"%.80s\"", conflict,
+                           id);
+        }
+        if (one != container && pair_remove_asking(edit, one, meta->name, meta)) {
+            mu_report_info(edit->workspace.report, id,
                            "removed %s from resource \"%.80s\"; the resource "
                            "now inherits the value from \"%.80s\"",
-                           name, mu_doc_get(element, "id"),
-                           mu_doc_get(container, "id"));
-            pair_remove(edit, element, name);
+                           meta->name, id, mu_doc_get(container, "id"));
         }
-        element = mu_doc_walk(element, container);
     }
 }
 
@@ -197,15 +216,16 @@ target_meta_set(struct mu_edit *edit, struct mu_doc_element *resource,
         .is_any = true,
     };
 
-    inner_remove(edit, resource, name);
     return value_change(edit, resource, &place, name, value);
 }
 
-/* Sets a meta attribute of a resource, or of each resource of a tag. */
-static int
-meta_set(struct mu_doc *cib, const char *id, const struct meta *meta,
-         struct mu_report *report)
+int
+mu_edit_meta(struct mu_doc *cib, const char *id, const struct mu_edit_meta *meta,
+             struct mu_report *report)
 {
+    const char *value = strcmp(meta->value, "Promoted") == 0     ? "Master"
+                        : strcmp(meta->value, "Unpromoted") == 0 ? "Slave"
+                                                                 : meta->value;
     struct mu_edit edit;
     MU_VEC(struct mu_doc_element *) targets = {0};
     struct mu_doc_element *object;
@@ -235,15 +255,8 @@ meta_set(struct mu_doc *cib, const char *id, const struct meta *meta,
     for (size_t i = 0; i < targets.count && r == 0; i++) {
         struct mu_doc_element *target = mu_edit_topmost(targets.items[i]);
 
-        if (meta->conflict &&
-            pair_find(target, "meta_attributes", meta->conflict)) {
-            mu_report_info(report, mu_doc_get(target, "id"),
-                           "removed the conflicting attribute %s from resource "
-                           "\"%.80s\"",
-                           meta->conflict, mu_doc_get(target, "id"));
-            pair_remove(&edit, target, meta->conflict);
-        }
-        r = target_meta_set(&edit, target, meta->name, meta->value);
+        rivals_remove(&edit, target, meta);
+        r = target_meta_set(&edit, target, meta->name, value);
     }
     return mu_edit_end(&edit, r);
 }
@@ -252,35 +265,27 @@ int
 mu_edit_target_role(struct mu_doc *cib, const char *id, const char *role,
                     struct mu_report *report)
 {
-    if (strcmp(role, "Promoted") == 0) {
-        role = "Master";
-    } else if (strcmp(role, "Unpromoted") == 0) {
-        role = "Slave";
-    }
-    return meta_set(
-        cib, id, &(struct meta){.name = "target-role", .value = role}, report);
+    const struct mu_edit_meta meta = {.name = "target-role", .value = role};
+
+    return mu_edit_meta(cib, id, &meta, report);
 }
 
 int
 mu_edit_managed(struct mu_doc *cib, const char *id, bool is_managed,
                 struct mu_report *report)
 {
-    return meta_set(cib, id,
-                    &(struct meta){.name = "is-managed",
-                                   .value = is_managed ? "true" : "false",
-                                   .conflict = "maintenance"},
-                    report);
+    const struct mu_edit_meta meta = {.name = "is-managed", .value = is_managed ? "true" : "false"};
+
+    return mu_edit_meta(cib, id, &meta, report);
 }
 
 int
 mu_edit_maintenance(struct mu_doc *cib, const char *id, bool is_on,
                     struct mu_report *report)
 {
-    return meta_set(cib, id,
-                    &(struct meta){.name = "maintenance",
-                                   .value = is_on ? "true" : "false",
-                                   .conflict = "is-managed"},
-                    report);
+    const struct mu_edit_meta meta = {.name = "maintenance", .value = is_on ? "true" : "false"};
+
+    return mu_edit_meta(cib, id, &meta, report);
 }
 
 struct mu_doc_element *
@@ -351,6 +356,59 @@ mu_edit_resource(struct mu_doc *cib, const char *id,
         };
 
         r = value_change(&edit, object, &place, value->name, value->value);
+    }
+    return mu_edit_end(&edit, r);
+}
+
+static bool
+is_clone(const struct mu_doc_element *element)
+{
+    return mu_doc_is(element, "clone") || mu_doc_is(element, "master");
+}
+
+const char *
+mu_edit_meta_holder(const struct mu_doc *cib, const char *id, const char *name)
+{
+    const struct mu_doc_element *object = mu_doc_find(mu_doc_root(cib), id);
+    const struct mu_doc_element *child =
+        is_clone(object) ? mu_doc_first_named(object, "primitive") : object;
+
+    if (!child || !mu_kinds_is_resource(mu_kinds_of(child)) || !is_clone(mu_doc_parent(child))) {
+        return id;
+    }
+    return mu_doc_get(mu_edit_get_in(child, MU_EDIT_META, name) ? child : mu_doc_parent(child), "id");
+}
+
+int
+mu_edit_resource_meta(struct mu_doc *cib, const char *id, const struct mu_edit_value *value,
+                      struct mu_report *report)
+{
+    const char *holder = mu_arena_strdup(report->arena, mu_edit_meta_holder(cib, id, value->name));
+    struct mu_doc_element *group;
+    struct mu_edit edit;
+    bool has_member = false;
+    int r;
+
+    if (strcmp(holder, id) != 0) {
+        mu_report_info(report, holder, "%.80s of \"%.80s\" is an attribute of resource \"%.80s\"",
+                       value->name, id, holder);
+    }
+    if (!mu_doc_is(mu_doc_find(mu_doc_root(cib), holder), "group")) {
+        return mu_edit_resource(cib, holder, value, report);
+    }
+    r = mu_edit_begin(&edit, cib, report);
+    group = r == 0 ? mu_workspace_find(&edit.workspace, holder) : NULL;
+    for (struct mu_doc_element *one = group ? mu_doc_first(group) : NULL; one && r == 0;
+         one = mu_doc_next(one)) {
+        if (pair_find(one, "meta_attributes", value->name)) {
+            mu_report_info(report, mu_doc_get(one, "id"), "also changed %.80s of member \"%.80s\"",
+                           value->name, mu_doc_get(one, "id"));
+            has_member = true;
+            r = target_meta_set(&edit, one, value->name, value->value);
+        }
+    }
+    if (r == 0 && (value->value || !has_member || pair_find(group, "meta_attributes", value->name))) {
+        r = target_meta_set(&edit, group, value->name, value->value);
     }
     return mu_edit_end(&edit, r);
 }

@@ -44,6 +44,19 @@ MU_NODISCARD int mu_edit_managed(struct mu_doc *cib, const char *id,
 MU_NODISCARD int mu_edit_maintenance(struct mu_doc *cib, const char *id,
                                      bool is_on, struct mu_report *report);
 
+/* The general form of those three. */
+struct mu_edit_meta {
+    const char *name; /* target-role, is-managed or maintenance. */
+    const char *value;
+    /* Called before a conflicting attribute, or the own value of a group's member, is removed from
+     * the resource 'id'; false keeps it. Null removes all. */
+    bool (*may_remove)(void *context, const char *id, const char *name);
+    void *context;
+};
+
+MU_NODISCARD int mu_edit_meta(struct mu_doc *cib, const char *id, const struct mu_edit_meta *meta,
+                              struct mu_report *report);
+
 struct mu_edit_value {
     enum mu_edit_set set;
     const char *name;
@@ -56,7 +69,16 @@ MU_NODISCARD int mu_edit_resource(struct mu_doc *cib, const char *id,
                                   const struct mu_edit_value *value,
                                   struct mu_report *report);
 
-/* The same for a node by its name. */
+/* Returns the resource on which crmsh changes the meta attribute 'name' of 'id'. Of a clone and its
+ * child, that is the child if it has a value, else the clone. Borrowed from 'cib' or 'id'. */
+const char *mu_edit_meta_holder(const struct mu_doc *cib, const char *id, const char *name);
+
+/* Sets or removes a meta attribute where it takes effect: on its holder, and on the members of a
+ * group that have their own value. */
+MU_NODISCARD int mu_edit_resource_meta(struct mu_doc *cib, const char *id,
+                                       const struct mu_edit_value *value, struct mu_report *report);
+
+/* As mu_edit_resource(), for a node by its name. */
 MU_NODISCARD int mu_edit_node(struct mu_doc *cib, const char *uname,
                               const struct mu_edit_value *value,
                               struct mu_report *report);

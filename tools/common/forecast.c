@@ -76,6 +76,26 @@ mu_forecast_place(const struct mu_forecast *foresee, const char *id,
     return NULL;
 }
 
+size_t
+mu_forecast_count_nodes(const struct mu_forecast *foresee, const char *id)
+{
+    const struct mu_plan *plan = foresee->plan;
+    bool *is_counted = mu_arena_new(foresee->arena, bool, foresee->snapshot->status->nodes_count + 1);
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        const struct mu_plan_placement *one = &plan->before[i];
+
+        if (is_active(foresee, one) && is_of(foresee, one, id)) {
+            uint32_t host = mu_intent_host(foresee->snapshot, plan->before, plan->before_count, one);
+
+            count += !is_counted[host];
+            is_counted[host] = true;
+        }
+    }
+    return count;
+}
+
 bool
 mu_forecast_is_at(const struct mu_forecast *foresee, const char *id,
                   const char *node, bool is_after)

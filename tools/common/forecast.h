@@ -35,6 +35,9 @@ MU_NODISCARD int mu_forecast_make_at(struct mu_tool *tool,
 const char *mu_forecast_place(const struct mu_forecast *foresee, const char *id,
                               bool is_after);
 
+/* Returns on how many nodes the resource 'id' is active before the plan. */
+size_t mu_forecast_count_nodes(const struct mu_forecast *foresee, const char *id);
+
 /* Tells whether the resource 'id' is active on 'node', and, unless it is a
  * clone, nowhere else. */
 bool mu_forecast_is_at(const struct mu_forecast *foresee, const char *id,

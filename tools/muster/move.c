@@ -34,13 +34,24 @@ struct place {
         PLACE_CLEAR,
     } kind;
     const char *resource;
-    const char *node;  /* Null: the tool finds one. */
+    const char *named; /* The argument NODE, or null. */
+    const char *node;  /* That node, or the one that the tool has found. */
     const char *until; /* Null: no end. */
     bool is_once;      /* A move that ends when it has come about. */
     bool is_there;     /* It runs there already. */
     bool is_promoted;  /* It is the promoted role of a clone that moves. */
+    bool is_leaving;   /* A move that bans the current node, as "force" does in crmsh. */
+    bool is_followed;  /* The command waits for the move. */
+    const char *from;  /* The node that such a move has banned, or null. */
     const char *note;  /* What comes after it, for --dry-run. */
 };
+
+/* Under that name, a move keeps its constraint and -F means "force", as in crmsh. */
+static bool
+is_crm(const struct mu_tool *tool)
+{
+    return strcmp(tool->program, "crm") == 0;
+}
 
 static int
 read_end(struct mu_tool *tool, const char *span, bool is_staying,
@@ -54,7 +65,10 @@ read_end(struct mu_tool *tool, const char *span, bool is_staying,
         return mu_timespec_after(tool, "--for", span, &place->until);
     }
     if (place->kind == PLACE_MOVE && !place->until && !is_staying) {
-        place->is_once = true;
+        place->is_followed = true;
+        place->is_once = !place->is_leaving && !is_crm(tool);
+    }
+    if (place->is_once) {
         place->until = mu_moment_text(tool, mu_tool_now_ms() + MOVE_LIMIT_MS);
     }
     return MU_TOOL_OK;
@@ -70,6 +84,7 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct place *place)
 
     if (argc > 1 && strcmp(argv[argc - 1], "force") == 0) {
         tool->is_forced = true;
+        place->is_leaving = true;
         argc--;
     }
     if (argc > 1 && strcmp(argv[argc - 1], "forever") == 0) {
@@ -91,7 +106,9 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct place *place)
                                 "a date, or a duration such as PT5M");
     }
     place->resource = argv[0];
-    place->node = argc == 2 ? argv[1] : NULL;
+    place->node = place->named = argc == 2 ? argv[1] : NULL;
+    place->is_leaving |= tool->is_forced && is_crm(tool);
+    place->is_leaving &= place->kind == PLACE_MOVE;
     return read_end(tool, span, is_staying, place);
 }
 
@@ -117,8 +134,72 @@ put(struct mu_doc *doc, const struct place *place, struct mu_report *report)
     return -EINVAL;
 }
 
-/* A ban without a node is about the one where it runs, a move without one goes
- * where the cluster would put it if that were banned. */
+/* Finds the only node on which the resource is promoted or, failing that, active. It is an error
+ * that there is none, unless the command has named a node. */
+static int
+source_find(struct mu_cib_edit *edit, const struct place *place, const char **ret_node)
+{
+    struct mu_forecast now;
+    int code = mu_forecast_make(edit->tool, edit->doc, &now);
+    size_t count;
+
+    *ret_node = NULL;
+    if (code) {
+        return code;
+    }
+    now.is_promoted = true;
+    now.is_promoted = mu_forecast_place(&now, place->resource, false) != NULL;
+    count = mu_forecast_count_nodes(&now, place->resource);
+    if (count == 1) {
+        *ret_node = mu_forecast_place(&now, place->resource, false);
+    } else if (!place->named && count == 0 && (edit->tool->file || edit->tool->draft)) {
+        return mu_error_missing(edit->tool, "NODE");
+    } else if (!place->named) {
+        return mu_tool_fail(edit->tool, "resource \"%s\" is %s; specify a node", place->resource,
+                            count == 0 ? "not running on any node" : "active on several nodes");
+    }
+    return MU_TOOL_OK;
+}
+
+/* Bans every role from the current node, so that a former primary stops before a promotion. */
+static int
+source_ban(struct mu_cib_edit *edit, struct place *place)
+{
+    struct mu_edit_place ban = {.resource = place->resource, .until = place->until};
+    struct mu_report report;
+    int code = source_find(edit, place, &ban.node);
+
+    place->from = NULL;
+    if (code || !ban.node || (place->named && mu_text_casecmp(ban.node, place->named) == 0)) {
+        return code;
+    }
+    place->from = ban.node;
+    mu_report_init(&report, &edit->tool->arena);
+    code = mu_edit_ban(edit->doc, &ban, &report) ? MU_TOOL_FAILED : MU_TOOL_OK;
+    mu_diagnostic_report(edit->tool, NULL, "", &report, code != 0);
+    return code;
+}
+
+/* A forced move without a node is only a ban. Sets 'node' to the predicted target, if any. */
+static int
+leave(struct mu_cib_edit *edit, struct place *place)
+{
+    struct mu_forecast after;
+    int code;
+
+    place->until = place->is_once ? NULL : place->until;
+    place->is_once = false;
+    code = source_ban(edit, place);
+    code = code ? code : mu_forecast_make(edit->tool, edit->doc, &after);
+    if (!code) {
+        after.is_promoted = place->is_promoted;
+        place->node = mu_forecast_place(&after, place->resource, true);
+        place->node = mu_text_equal_or_null(place->node, place->from) ? NULL : place->node;
+    }
+    return code;
+}
+
+/* A move without a node goes where the cluster would put the resource if its node were banned. */
 static int
 find_node(struct mu_cib_edit *edit, struct place *place)
 {
@@ -140,10 +221,6 @@ find_node(struct mu_cib_edit *edit, struct place *place)
                             "node",
                             place->resource,
                             place->is_promoted ? "promoted" : "running");
-    }
-    if (place->kind == PLACE_BAN) {
-        place->node = ban.node;
-        return MU_TOOL_OK;
     }
     ban.kind = PLACE_BAN;
     ban.until = NULL;
@@ -181,6 +258,18 @@ promoted_note(struct mu_tool *tool, const struct place *place)
                         place->node, place->resource);
 }
 
+/* Describes what a finished move leaves in the configuration. */
+static const char *
+remains(struct mu_tool *tool, const struct place *place)
+{
+    if (place->is_once) {
+        return "no constraint remains";
+    }
+    return mu_text_make(&tool->arena, "%s stays %s %s until you run \"%s resource clear %s\"",
+                        place->resource, place->from ? "banned from" : "pinned to",
+                        place->from ? place->from : place->node, tool->program, place->resource);
+}
+
 /* Refuses a move that leads nowhere, or back. */
 static int
 judge(struct mu_cib_edit *edit, struct place *place)
@@ -206,15 +295,16 @@ judge(struct mu_cib_edit *edit, struct place *place)
                 place->is_promoted ? "on" : "to", place->node, why ? ": " : "",
                 why ? why : "", place->resource, place->node);
         }
-        place->note = "the resource cannot run on the target node, so the "
-                      "cluster would cancel the move";
-        return MU_TOOL_OK;
-    }
-    if (!place->is_once) {
+        place->note = place->is_once ? "the resource cannot run on the target node, so the "
+                                       "cluster would cancel the move"
+                                     : "the resource cannot run on the target node";
         return MU_TOOL_OK;
     }
     place->is_there =
         mu_forecast_is_at(&foresee, place->resource, place->node, false);
+    if (!place->is_once) {
+        return MU_TOOL_OK;
+    }
     if (place->is_promoted) {
         place->note = promoted_note(tool, place);
         return MU_TOOL_OK;
@@ -265,8 +355,16 @@ change(struct mu_cib_edit *edit, void *context)
     mu_report_init(&report, &tool->arena);
     place->is_promoted = place->kind == PLACE_MOVE &&
                          mu_edit_promotable(edit->doc, place->resource);
-    if (is_live && !place->node && place->kind != PLACE_CLEAR) {
-        code = find_node(edit, place);
+    place->node = place->named;
+    if (!place->node && place->kind == PLACE_MOVE && tool->is_forced &&
+        (place->is_leaving || place->is_promoted || !is_live)) {
+        return leave(edit, place);
+    }
+    if (!place->node && place->kind != PLACE_CLEAR) {
+        code = place->kind == PLACE_BAN ? source_find(edit, place, &place->node)
+                                        : find_node(edit, place);
+    } else if (place->is_leaving) {
+        code = source_ban(edit, place);
     }
     if (!code && place->is_once) {
         old = mu_doc_copy(edit->doc);
@@ -327,6 +425,9 @@ is_over(const json_t *status, void *context)
 {
     const struct place *place = context;
 
+    if (!place->is_once) {
+        return mu_field_is_true(json_object_get(status, "cluster"), "idle");
+    }
     return (place->is_promoted && is_promoted_there(status, place)) ||
            !mu_live_is_intended(status, "move", place->resource);
 }
@@ -368,7 +469,7 @@ tell_promoted(struct mu_tool *tool, const struct place *place,
     mu_time_span(took_ms, span);
     mu_tool_say(tool, "%s was promoted on %s in %s; %s", place->resource,
                 place->node, span,
-                is_held ? promoted_note(tool, place) : "no constraint remains");
+                is_held ? promoted_note(tool, place) : remains(tool, place));
     return MU_TOOL_OK;
 }
 
@@ -401,8 +502,8 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
         mu_tool_say(tool, "%s is already running on %s", place->resource,
                     place->node);
     } else {
-        mu_tool_say(tool, "%s moved to %s in %s; no constraint remains",
-                    place->resource, places, span);
+        mu_tool_say(tool, "%s moved to %s in %s; %s", place->resource, places, span,
+                    remains(tool, place));
     }
     return MU_TOOL_OK;
 }
@@ -422,7 +523,7 @@ follow(struct mu_tool *tool, const struct place *place)
     if (code) {
         return code;
     }
-    if (place->is_promoted) {
+    if (place->is_promoted && (is_done || place->is_once)) {
         code = tell_promoted(tool, place, status, mu_tool_now_ms() - began_ms);
     } else if (!is_done) {
         code = mu_tool_fail(tool,
@@ -432,6 +533,9 @@ follow(struct mu_tool *tool, const struct place *place)
                             place->resource);
     } else {
         code = tell(tool, place, status, mu_tool_now_ms() - began_ms);
+    }
+    if (code && !place->is_once) {
+        mu_tool_warn(tool, "%s", remains(tool, place));
     }
     json_decref(status);
     return code;
@@ -450,15 +554,16 @@ mu_muster_move_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (!is_live) {
-        if (!place->node) {
+        if (!place->node && place->kind == PLACE_MOVE && !tool->is_forced) {
             return mu_error_missing(tool, "NODE");
         }
         /* Nobody would take it back. */
         place->until = place->is_once ? NULL : place->until;
         place->is_once = false;
-        return mu_cib_edit_run(tool, change, place);
+        return place->node && !place->is_leaving ? mu_cib_edit_run(tool, change, place)
+                                                 : mu_cib_edit_run_seeing(tool, change, place);
     }
-    if (!place->is_once || tool->is_dry_run) {
+    if (!place->is_followed || tool->is_dry_run) {
         code = mu_cib_edit_run_seeing(tool, change, place);
         if (!code && tool->is_dry_run && place->note && !tool->is_json) {
             mu_output_format("%s\n", place->note);
@@ -469,6 +574,13 @@ mu_muster_move_run(struct mu_tool *tool, int argc, char **argv)
     voice = mu_tool_hush(tool);
     code = mu_cib_edit_run_seeing(tool, change, place);
     mu_tool_speak(tool, voice);
+    if (!code && !place->node) {
+        (void)mu_tool_answer(tool, json_pack("{s:s, s:n, s:b}", "resource", place->resource, "node",
+                                             "moved", 0));
+        mu_tool_warn(tool, "no other node can take over resource \"%s\" now; %s", place->resource,
+                     remains(tool, place));
+        return MU_TOOL_OK;
+    }
     return code ? code : follow(tool, place);
 }
 
@@ -477,7 +589,7 @@ mu_muster_move_clear(struct mu_tool *tool, int argc, char **argv)
 {
     struct place place = {.kind = PLACE_CLEAR,
                           .resource = argc > 0 ? argv[0] : NULL,
-                          .node = argc > 1 ? argv[1] : NULL};
+                          .named = argc > 1 ? argv[1] : NULL};
 
     return mu_cib_edit_run(tool, change, &place);
 }

@@ -284,6 +284,47 @@ end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t cou
     return code;
 }
 
+/* A transient value, even "off", would override the standby that has just been configured. */
+static int
+replace_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t count)
+{
+    json_t *answer = mu_client_try("nodes");
+    struct mu_tool_voice voice = mu_tool_hush(tool);
+    bool has_any = false;
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; i < count && !code; i++) {
+        const json_t *node = mu_field_find(json_object_get(answer, "nodes"), "name", nodes[i]);
+
+        if (mu_field_text(json_object_get(node, "attributes"), "standby")) {
+            code = set_transient(tool, &nodes[i], 1, "standby", NULL);
+            has_any = true;
+        }
+    }
+    mu_tool_speak(tool, voice);
+    json_decref(answer);
+    return code || !has_any ? code : mu_client_settle(tool);
+}
+
+/* Removes the permanent standby that a transient one replaces. */
+static int
+end_permanent_standby(struct mu_cib_edit *edit, void *context)
+{
+    const struct node_change *change = context;
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; i < change->nodes_count && !code; i++) {
+        const char *value = mu_edit_get_of_node(edit->doc, change->nodes[i], MU_EDIT_PARAMS, "standby");
+        struct node_change off = {.kind = CHANGE_STANDBY, .nodes = &change->nodes[i], .nodes_count = 1};
+        bool is_on;
+
+        if (value && mu_text_parse_bool(value, &is_on) == 0 && is_on) {
+            code = change_nodes(edit, &off);
+        }
+    }
+    return code;
+}
+
 /* Ending a user's standby does not end that of a cluster update. */
 static void
 warn_of_update(const struct mu_tool *tool, const char *const *nodes, size_t count)
@@ -338,6 +379,13 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
     }
     if (is_transient && !tool->file) {
         code = set_transient(tool, names, count, "standby", value);
+        if (!code && is_on && !tool->is_dry_run && !tool->draft) {
+            struct mu_tool_voice voice = mu_tool_hush(tool);
+
+            change = (struct node_change){.nodes = names, .nodes_count = count};
+            code = mu_cib_edit_run(tool, end_permanent_standby, &change);
+            mu_tool_speak(tool, voice);
+        }
         return code ? code : mu_client_settle(tool);
     }
     if (!tool->file && !is_on) {
@@ -350,7 +398,10 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
                                   .is_on = is_on,
                                   .until = until,
                                   .was_transient = was_transient};
-    return code ? code : mu_cib_edit_run(tool, change_nodes, &change);
+    code = code ? code : mu_cib_edit_run(tool, change_nodes, &change);
+    return code || !is_on || tool->file || tool->draft || tool->is_dry_run
+               ? code
+               : replace_transient_standby(tool, names, count);
 }
 
 int

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "crm/edit.h"
 #include "model/failcount.h"
@@ -55,30 +56,48 @@ end_timed(struct mu_cib_edit *edit, const char *id,
     return mu_edit_timed(edit->doc, &timed, report);
 }
 
+/* crmsh asks, and without a terminal it keeps the attribute. */
+static bool
+may_remove(void *context, const char *id, const char *name)
+{
+    struct mu_tool *tool = context;
+    const char *conflict = mu_text_make(
+        &tool->arena, "attribute %s of resource \"%s\" can override this change", name, id);
+
+    if (tool->is_forced || tool->is_yes) {
+        return true;
+    }
+    if (isatty(STDIN_FILENO) && !tool->is_dry_run) {
+        return mu_tool_ask(tool, mu_text_make(&tool->arena, "The %s. Remove it", conflict));
+    }
+    mu_tool_warn(tool, "%s; to remove the attribute, use --force", conflict);
+    return false;
+}
+
 static int
 change_one(struct mu_cib_edit *edit, const struct resource_change *change,
            const char *id, struct mu_report *report)
 {
-    switch (change->kind) {
-    case CHANGE_ROLE:
-        return end_timed(edit, id, MU_EDIT_TIMED_RESTART, report)
-                   ? -EBADMSG
-                   : mu_edit_target_role(edit->doc, id, change->role, report);
-    case CHANGE_MANAGED:
-        return end_timed(edit, id, MU_EDIT_TIMED_MAINTENANCE, report)
-                   ? -EBADMSG
-                   : mu_edit_managed(edit->doc, id, change->is_on, report);
-    case CHANGE_MAINTENANCE:
-        return end_timed(edit, id, MU_EDIT_TIMED_MAINTENANCE, report)
-                   ? -EBADMSG
-                   : mu_edit_maintenance(edit->doc, id, change->is_on, report);
-    case CHANGE_ATTRIBUTE:
-        return mu_edit_resource(
-            edit->doc, id,
-            &(struct mu_edit_value){change->set, change->name, change->value},
-            report);
+    const struct mu_edit_value value = {change->set, change->name, change->value};
+    bool is_role = change->kind == CHANGE_ROLE;
+    struct mu_edit_meta meta = {
+        .name = change->kind == CHANGE_MANAGED ? "is-managed" : "maintenance",
+        .value = change->is_on ? "true" : "false",
+        .may_remove =
+            edit->tool->is_forced || strcmp(edit->tool->program, "crm") == 0 ? may_remove : NULL,
+        .context = edit->tool};
+
+    if (change->kind == CHANGE_ATTRIBUTE) {
+        return change->set == MU_EDIT_META ? mu_edit_resource_meta(edit->doc, id, &value, report)
+                                           : mu_edit_resource(edit->doc, id, &value, report);
     }
-    return -EINVAL;
+    if (is_role) {
+        meta.name = "target-role";
+        meta.value = change->role;
+    }
+    return end_timed(edit, id, is_role ? MU_EDIT_TIMED_RESTART : MU_EDIT_TIMED_MAINTENANCE, report)
+               ? -EBADMSG
+               : mu_edit_meta(edit->doc, id, &meta, report);
 }
 
 /* A start or stop of an unmanaged resource is recorded, but has no effect yet. A preview says
@@ -172,32 +191,72 @@ mu_muster_resource_maintenance(struct mu_tool *tool, int argc, char **argv)
                                      .is_on = true};
 
     if (argc == 2 &&
-        (strcmp(argv[1], "off") == 0 || strcmp(argv[1], "false") == 0)) {
+        (mu_text_casecmp(argv[1], "off") == 0 || mu_text_casecmp(argv[1], "false") == 0)) {
         change.is_on = false;
     } else if (argc < 1 || argc > 2 ||
-               (argc == 2 && strcmp(argv[1], "on") != 0 &&
-                strcmp(argv[1], "true") != 0)) {
+               (argc == 2 && mu_text_casecmp(argv[1], "on") != 0 &&
+                mu_text_casecmp(argv[1], "true") != 0)) {
         return mu_tool_usage(tool, "invalid arguments: expected a resource, "
                                    "optionally followed by \"on\" or \"off\"");
     }
     return run(tool, &change);
 }
 
+/* Returns the group of the primitive 'id', or the clone of that group; else null. */
+static const char *
+group_find(const json_t *status, const char *id)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const json_t *parent = mu_text_is_instance(mu_field_text(one, "id"), id)
+                                   ? mu_live_resource(status, mu_field_text(one, "parent"))
+                                   : NULL;
+
+        if (mu_field_is(parent, "kind", "group")) {
+            return mu_field_text(parent, mu_field_text(parent, "parent") ? "parent" : "id");
+        }
+    }
+    return NULL;
+}
+
+/* A user with ACL roles might have no right to the other members of a group. */
+static bool
+may_clean_all(void)
+{
+    json_t *answer = mu_client_try("permissions");
+    bool is_allowed = mu_field_is_true(answer, "cleanup");
+
+    json_decref(answer);
+    return is_allowed;
+}
+
+/* Sends a cleanup or refresh, which covers the whole group of 'id' unless 'is_exact'. */
+static int
+forget(struct mu_tool *tool, const char *request, const char *id, const char *node, bool is_exact)
+{
+    json_t *status = id && !is_exact && !tool->file ? mu_client_try_status() : NULL;
+    const char *group = group_find(status, id);
+    const char *scope = group && may_clean_all() ? group : id;
+    int code = mu_request_send(tool, request, (const char *[]){"resource", scope, "node", node, NULL});
+
+    json_decref(status);
+    return code;
+}
+
 int
 mu_muster_resource_forget(struct mu_tool *tool, int argc, char **argv)
 {
+    bool has_force = argc > 0 && strcmp(argv[argc - 1], "force") == 0;
     int code;
 
-    if (argc > 0 && strcmp(argv[argc - 1], "force") == 0) {
-        argc--;
-    }
+    argc -= has_force ? 1 : 0;
     if (argc > 2) {
         return mu_error_unexpected(tool, argv[2]);
     }
-    code =
-        mu_request_send(tool, tool->datum,
-                        (const char *[]){"resource", argc > 0 ? argv[0] : NULL,
-                                         "node", argc > 1 ? argv[1] : NULL, NULL});
+    code = forget(tool, tool->datum, argc > 0 ? argv[0] : NULL, argc > 1 ? argv[1] : NULL, has_force);
     return code ? code : mu_client_settle(tool);
 }
 
@@ -389,7 +448,7 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         change.value = argc == 4 ? argv[3] : NULL;
         return run(tool, &change);
     }
-    if (argc != 3 || strcmp(argv[1], "show") != 0) {
+    if (argc != 3 || (strcmp(argv[1], "show") != 0 && strcmp(argv[1], "get") != 0)) {
         return mu_tool_usage(tool, "invalid arguments: expected \"RESOURCE set "
                                    "NAME VALUE\", \"RESOURCE delete NAME\" or "
                                    "\"RESOURCE show NAME\"");
@@ -398,7 +457,9 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    value = mu_edit_get(edit.doc, argv[0], set, argv[2]);
+    value = mu_edit_get(
+        edit.doc, set == MU_EDIT_META ? mu_edit_meta_holder(edit.doc, argv[0], argv[2]) : argv[0],
+        set, argv[2]);
     if (value) {
         mu_json_result_value(tool, NULL, argv[2], value);
     } else {
@@ -428,6 +489,35 @@ fail_count_set(struct mu_tool *tool, const struct fail_count *count,
     return mu_request_send(tool, "attribute",
                            (const char *[]){"node", count->node, "name", name,
                                             value ? "value" : NULL, value, NULL});
+}
+
+/* Without an interval, sets the counts that exist, so that their sum is 'value'. */
+static int
+fail_counts_set(struct mu_tool *tool, const struct fail_count *count, const char *value)
+{
+    const struct mu_op op = {count->resource, count->has_op ? count->op : NULL, -1};
+    json_t *status = tool->file ? NULL : mu_client_try_status();
+    bool is_set = false;
+    int code = MU_TOOL_OK;
+    json_t *attribute;
+    const char *name;
+
+    json_object_foreach(json_object_get(mu_live_node(status, count->node), "attributes"), name,
+                        attribute)
+    {
+        struct fail_count one = *count;
+        struct mu_failcount_key key;
+
+        if (!code && mu_failcount_read(name, &key) && !key.is_time && key.op &&
+            mu_failcount_is_of(&key, &op)) {
+            one.op = mu_arena_strndup(&tool->arena, key.op, key.op_length);
+            one.interval_ms = key.interval_ms;
+            code = fail_count_set(tool, &one, is_set ? "0" : value);
+            is_set = true;
+        }
+    }
+    json_decref(status);
+    return is_set ? code : fail_count_set(tool, count, value);
 }
 
 /* Shows the sum over all operations, or the count of one. */
@@ -493,7 +583,7 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
                                 "a duration such as 10s");
     }
     if (is_set) {
-        return fail_count_set(tool, &count, argv[3]);
+        return (argc > own + 1 ? fail_count_set : fail_counts_set)(tool, &count, argv[3]);
     }
     if (strcmp(argv[1], "show") == 0) {
         return fail_count_show(tool, &count);
@@ -502,9 +592,7 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
         return fail_count_set(tool, &count, NULL);
     }
     if (strcmp(argv[1], "delete") == 0) {
-        return mu_request_send(tool, "cleanup",
-                               (const char *[]){"resource", count.resource, "node",
-                                                count.node, NULL});
+        return forget(tool, "cleanup", count.resource, count.node, false);
     }
     return mu_tool_usage(tool,
                          "unknown subcommand \"%s\": expected show, delete "
