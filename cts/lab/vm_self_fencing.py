@@ -179,7 +179,9 @@ def boot(count: int, options: list[str]) -> Iterator[list[Guest]]:
     plain_run = vmlab.run
 
     def run_with_options(*words: str) -> None:
-        plain_run(*words, *(options if "qemu-system-x86_64" in words else []))
+        # With random addresses, QEMU translates a program anew each time that it runs.
+        plain_run(*(word.replace(" quiet ", " quiet norandmaps ") for word in words),
+                  *(options if "qemu-system-x86_64" in words else []))
 
     guests = [vmlab.Guest(number) for number in range(1, count + 1)]
     for path in Path(vmlab.DIR).glob("*.raw"):
@@ -426,6 +428,8 @@ def storage(guests: list[Guest]) -> None:
 def freeze(guests: list[Guest], name: str) -> Guest:
     """The service runs on, and only the watchdog can stop it."""
     victim = guests[1]
+    run(victim, "test -e /run/marker || { muster resource move marker n2 --wait --timeout 500"
+                " && muster resource clear marker; }")
     wait(victim, "test -e /run/marker")
     report(run(victim, "muster status; :"))
     lose(guests, victim, lambda: run(
@@ -443,7 +447,6 @@ def q35(guests: list[Guest]) -> None:
     wait(victim, "muster status | grep -q 'watchdog is untested'")
     check_watchdog(guests, victim, "late")
     wait_armed(guests)
-    run(victim, "muster resource move marker n2")
     freeze(guests, "frozen guard, tested iTCO")
 
 
