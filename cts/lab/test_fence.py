@@ -110,6 +110,22 @@ property stonith-enabled=true
         self.lab.wait(lambda: self.lab.node("node2")["pid"] not in (0, before),
                       "node2 boots")
         self.lab.wait_online(when="again")
+        self.check_off()
+
+    def check_off(self):
+        """No supply is switched on after "off", whether it was requested or configured."""
+        before = len(self.calls())
+        self.lab.shell("node1", f"PATH={HELPERS}:$PATH stonith_admin --fence node2")
+        self.good("resource", "param", "first", "set", "pcmk_reboot_action", "off")
+        self.good("resource", "param", "second", "set", "pcmk_reboot_action", "off")
+        self.settle()
+        self.done("--wait", "node", "fence", "node2")
+        self.assertEqual([what for what in self.calls()[before:] if what.startswith(("off", "on"))],
+                         ["off 72 first", "off 72 second"] * 2)
+        self.lab.fence_mode("fail")
+        done = self.tool("--wait", "node", "fence", "node2", "--action", "off")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("cannot confirm", done.stderr)
 
 
 @unittest.skipUnless(shutil.which("nft"), "nftables is not installed")

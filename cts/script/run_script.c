@@ -23,7 +23,9 @@
  *                          "disks", to the disks of a node that runs on
  *   cut NODE, kill NODE, freeze NODE, thaw NODE
  *                          power off; kill -9, stop and continue the daemon
- *   fence NODE TARGET      a client of the node asks for a fencing
+ *   answer                 shows the outcome of the newest request
+ *   fence NODE TARGET [off|reboot]
+ *                          a client of the node asks for a fencing
  *   unguard NODE SECONDS   kill -9 of its guard, which is away for so long
  *   leases                 shows what each node reports about its lease
  *   fencings               shows the fencing history
@@ -346,6 +348,16 @@ show_leases(const struct script *script)
 }
 
 static void
+show_answer(const struct script *script)
+{
+    static const char *const words[] = {"waiting", "done", "failed", "unknown"};
+    const struct mu_sim_clients *clients = &script->sim->clients;
+
+    mu_assert(clients->requests_count > 0);
+    fprintf(script->out, "  %s\n", words[clients->requests[clients->requests_count - 1].state]);
+}
+
+static void
 show_fencings(const struct script *script)
 {
     static const char *const words[] = {"running", "pausing", "done", "cancelled"};
@@ -594,7 +606,8 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "kill", 2)) {
         mu_sim_node_kill(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "fence", 3)) {
-        mu_sim_client_fence(sim, node_of(script, words[1]), node_of(script, words[2]));
+        mu_sim_client_fence(sim, node_of(script, words[1]), node_of(script, words[2]),
+                            count > 3 ? words[3] : NULL);
     } else if (is_command(words, count, "unguard", 3)) {
         mu_sim_guard_kill(sim, node_of(script, words[1]), seconds_of(script, words[2]));
     } else if (is_command(words, count, "reconnect", 2)) {
@@ -674,6 +687,8 @@ play_line(struct script *script, char *line)
         show_leases(script);
     } else if (is_command(words, count, "fencings", 1)) {
         show_fencings(script);
+    } else if (is_command(words, count, "answer", 1)) {
+        show_answer(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (is_command(words, count, "changed", 1)) {

@@ -197,7 +197,7 @@ on_change(struct mu_sim *sim, const struct mu_sim_event *event)
         request.request.type = MU_REQUEST_CONFIRM;
         request.request.node = sim->nodes[other].name;
     } else if (choice == 8 && sim->options.nodes_count > 2) {
-        mu_sim_client_fence(sim, node, other);
+        mu_sim_client_fence(sim, node, other, NULL);
         return;
     } else {
         request.request.type = MU_REQUEST_CLEANUP;
@@ -242,11 +242,12 @@ mu_sim_client_change(struct mu_sim *sim, uint32_t node)
 }
 
 void
-mu_sim_client_fence(struct mu_sim *sim, uint32_t node, uint32_t target)
+mu_sim_client_fence(struct mu_sim *sim, uint32_t node, uint32_t target, const char *action)
 {
     struct mu_event request = {.type = MU_EVENT_REQUEST};
 
     request.request.type = MU_REQUEST_FENCE;
+    request.request.name = mu_arena_strdup(&sim->world.arena, action);
     request.request.node = sim->nodes[target].name;
     sim->agents.has_op_failed[target] = true; /* A reason to be shot. */
     (void)mu_sim_client_ask(sim, node, &request);

@@ -90,6 +90,6 @@ void mu_sim_client_ticket(struct mu_sim *sim, const char *ticket,
                           const char *what);
 
 /* Asks the daemon of 'node' to fence 'target'. */
-void mu_sim_client_fence(struct mu_sim *sim, uint32_t node, uint32_t target);
+void mu_sim_client_fence(struct mu_sim *sim, uint32_t node, uint32_t target, const char *action);
 
 #endif /* MU_SIM_CLIENT_H */

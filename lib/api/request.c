@@ -73,7 +73,8 @@ mu_request_read(const json_t *wish, const char *user,
     ret_request->program = read_line(wish, "program", scratch);
     ret_request->resource = read_text(wish, "resource", scratch);
     ret_request->node = read_text(wish, "node", scratch);
-    ret_request->name = read_text(wish, "name", scratch);
+    ret_request->name =
+        read_text(wish, ret_request->type == MU_REQUEST_FENCE ? "action" : "name", scratch);
     ret_request->value = read_text(wish, "value", scratch);
     ret_request->base_revision = read_text(wish, "base", scratch);
     if (delay && (mu_text_parse_duration(delay, &ret_request->delay_ms) < 0 ||

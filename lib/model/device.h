@@ -10,6 +10,10 @@
 #include "base/arena.h"
 #include "model/params.h"
 
+/* The transient node attribute with the action that a user has requested: off or reboot. It
+ * counts only together with "terminate". */
+#define MU_DEVICE_REQUESTED_ACTION "#terminate-action"
+
 /* Tells whether resource 'index' is a fence device and nobody stopped it. */
 bool mu_device_is_enabled(const struct mu_config *config, uint32_t index);
 

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "node/core_private.h"
+#include "replica/fence_request.h"
 
 /* A client hears of a request after this time at the latest. */
 static const int64_t ANSWER_MS = 20000;
@@ -105,6 +106,22 @@ mu_client_enqueue(struct mu_core *core, const struct mu_request *event)
     return owed;
 }
 
+/* Refuses a fencing that the members would not carry out as requested; returns whether it did. */
+static bool
+fencing_refuse(struct mu_core *core, const struct mu_request *event)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_state_node *node =
+        event->node && state->config ? mu_state_find_node_by_name(state, event->node) : NULL;
+    struct mu_errbuf err;
+    int r = node ? mu_fence_request_check(state, node, event->name ? event->name : "", &err) : 0;
+
+    if (r < 0) {
+        mu_client_reply(core, event, r, mu_arena_strdup(&core->scratch, err.text));
+    }
+    return r < 0;
+}
+
 void
 mu_client_request(struct mu_core *core, const struct mu_request *event)
 {
@@ -120,6 +137,9 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
         reply_add(
             core, event->client, event->request, -EPROTO,
             "this node is shutting down; run the command on another node");
+        return;
+    }
+    if (event->type == MU_REQUEST_FENCE && fencing_refuse(core, event)) {
         return;
     }
     if (event->type == MU_REQUEST_FORCE_START) {

@@ -12,6 +12,7 @@
 #include "model/ticket_edit.h"
 #include "replica/apply.h"
 #include "replica/fence.h"
+#include "replica/fence_request.h"
 #include "replica/guest_record.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
@@ -415,6 +416,7 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
     const struct mu_state_node *found =
         mu_state_find_node_by_name(state, body->node);
     const char *container;
+    int r;
 
     if (!found) {
         (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
@@ -435,8 +437,10 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
                       body->node, container);
         return -EPROTO;
     }
-    (void)mu_state_set_attribute(state, mu_state_get_node(state, found->id),
-                                 "terminate", "true");
+    r = mu_fence_request_apply(apply, mu_state_get_node(state, found->id), body->name, err);
+    if (r < 0) {
+        return r;
+    }
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
                    "user \"%s\" requested fencing of node \"%s\"", body->user,
                    body->node);

@@ -12,6 +12,7 @@
 #include "replica/apply_link.h"
 #include "replica/apply_writers.h"
 #include "replica/fence.h"
+#include "replica/fence_request.h"
 #include "replica/removed.h"
 
 bool
@@ -152,7 +153,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         return; /* Still on its way; it gets the state once more. */
     }
     if (is_new_boot) {
-        mu_fence_end(apply, node->id, !is_unseen,
+        mu_fence_end(apply, node->id, !is_unseen && !mu_fence_request_is_off(state, node),
                      is_unseen ? "the node has joined for the first time"
                                : "the node has rejoined after a reboot");
         if (!is_unseen) {

@@ -13,6 +13,7 @@
 #include "model/params.h"
 #include "replica/apply_link.h"
 #include "replica/fence_private.h"
+#include "replica/fence_request.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -39,6 +40,20 @@ struct steps {
     uint32_t count;
     bool has_topology;
 };
+
+static void fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
+                      const char *how);
+
+/* Returns whether 'fence' was started for a node that runs nothing. No recovery waits for it, and
+ * the end of a lease would not show that the machine was reset. */
+static bool
+is_for_offline_node(const struct mu_state *state, const struct mu_state_fence *fence)
+{
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+
+    return fence->op_id != 0 && (!target || target->state == MU_NODE_STATE_DOWN) &&
+           strcmp(fence->action, "on") != 0 && mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST;
+}
 
 /* Without quorum nobody is shot: the others may have it. Only the policies
  * that say so are exceptions: to go on as if, or to end this partition. */
@@ -89,6 +104,12 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
         .node = mu_apply_node_name(apply, fence->target_id),
         .kind = MU_LOG_FENCING_FAILED};
 
+    if (is_for_offline_node(apply->state, fence) && fence->action_index == MU_PLAN_NONE) {
+        fence->reason = mu_state_text(apply->state, reason);
+        fence_end(apply, fence, false, mu_phrase_translate(apply->scratch, reason));
+        fence->due_ms = apply->state->time_ms + LATE_MS;
+        return;
+    }
     for (uint32_t i = 0; i < fence->rounds && pause_ms < PAUSE_MS_MAX; i++) {
         pause_ms *= 2;
     }
@@ -292,6 +313,18 @@ levels_find(const struct mu_state *state, const struct mu_state_node *target,
     return count;
 }
 
+/* Returns whether a device is configured to power off instead of rebooting. */
+static bool
+stays_off(const struct mu_state *state, uint32_t index)
+{
+    const struct mu_params_context device = device_of(state, index);
+    const char *action = mu_device_param(&device, "pcmk_reboot_action");
+
+    action = action && *action ? action : mu_device_param(&device, "action");
+    return action && mu_text_casecmp(action, "off") == 0 &&
+           mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST;
+}
+
 /* Several devices switch a machine with several supplies: a reboot is all of
  * them off, and only then on. */
 static void
@@ -315,7 +348,7 @@ level_add(const struct mu_state *state, const struct mu_config_level *level,
             if (is_split && !is_lease) {
                 step_action = round == 0 ? "off" : "on";
             }
-            if (round == 0 || !is_lease) {
+            if (round == 0 || (!is_lease && !stays_off(state, device))) {
                 steps->items[steps->count++] =
                     (struct step){device, level->level, step_action, round == 1, is_lease};
             }
@@ -333,6 +366,20 @@ level_works(const struct mu_state *state, const struct mu_config_level *level,
     return mu_state_level(state) >= MU_FEATURE_LEASE
                ? mu_lease_level_works(arena, &context, level, target)
                : mu_device_level_works(arena, &context, level, target);
+}
+
+static struct steps
+without_lease(struct steps steps)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < steps.count; i++) {
+        if (!steps.items[i].is_lease) {
+            steps.items[count++] = steps.items[i];
+        }
+    }
+    steps.count = count;
+    return steps;
 }
 
 /* The whole list for a fencing, in the order in which it is gone through. */
@@ -392,7 +439,7 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
             (struct step){lease_device, steps.count, fence->action, false, true};
         steps.count++;
     }
-    return steps;
+    return is_for_offline_node(state, fence) ? without_lease(steps) : steps;
 }
 
 /* Skips the rest of a level. Returns whether there is another one. */
@@ -518,6 +565,11 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
     const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
 
+    /* A reboot that has begun is left to finish: its "on" could arrive after the "off". */
+    if (fence->step == 0 && strcmp(fence->action, "reboot") == 0 &&
+        mu_fence_request_is_off(state, mu_state_find_node(state, fence->target_id))) {
+        fence->action = "off";
+    }
     fence->attempt++;
     if (!may_shoot(state, fence)) {
         attempt_hold(apply, fence);
@@ -691,6 +743,8 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
         target->was_fenced = true;
         target->has_run = false;
         mu_apply_completeness(apply);
+    } else if (target && is_for_offline_node(state, fence)) {
+        (void)mu_state_set_attribute(state, target, "terminate", NULL);
     }
     if (action_index == MU_PLAN_NONE) {
         mu_apply_touch(apply);
@@ -699,6 +753,22 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
     mu_runner_end(apply, action_index, is_done);
     if (!is_done) {
         mu_apply_touch(apply);
+    }
+}
+
+/* The node is fenced, so its resources can be recovered. If a user wants it off and no device has
+ * confirmed that, another fencing follows. */
+static void
+fence_succeed(struct mu_apply *apply, struct mu_state_fence *fence, const char *how)
+{
+    uint32_t target_id = fence->target_id;
+    bool is_off_due =
+        mu_fence_request_is_off(apply->state, mu_state_find_node(apply->state, target_id)) &&
+        (fence->is_by_lease || strcmp(fence->action, "reboot") == 0);
+
+    fence_end(apply, fence, true, how);
+    if (is_off_due) {
+        mu_fence_request_power_off(apply, target_id);
     }
 }
 
@@ -715,9 +785,8 @@ attempt_pass(struct mu_apply *apply, struct mu_state_fence *fence)
         attempt_begin(apply, fence);
         return;
     }
-    fence_end(apply, fence, true,
-              mu_text_make(apply->scratch, "confirmed by device \"%s\"",
-                           fence->device));
+    fence_succeed(apply, fence,
+                  mu_text_make(apply->scratch, "confirmed by device \"%s\"", fence->device));
 }
 
 static void
@@ -779,7 +848,7 @@ lease_end(struct mu_apply *apply, struct mu_state_fence *fence,
         mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = fence->op_id;
         fence->executor_id = apply->sender_id;
     }
-    fence_end(apply, fence, true, "its lease has expired");
+    fence_succeed(apply, fence, "its lease has expired");
     fence = mu_state_get_fence(state, op_id); /* The plan might have started another. */
     if (is_shooting && fence) {
         fence->lease_due_ms = state->time_ms + OVERTAKEN_MS;

@@ -5,6 +5,7 @@
 
 #include "base/phrase.h"
 #include "base/text.h"
+#include "model/device.h"
 #include "sched/action.h"
 #include "sched/explain.h"
 #include "sched/node_state.h"
@@ -51,6 +52,11 @@ fence_get(struct mu_sched *sched, uint32_t node)
     const char *action = sched->options->fencing_action;
 
     if (!found->fence) {
+        const char *requested = mu_node_state_attribute(sched, node, MU_DEVICE_REQUESTED_ACTION);
+
+        if (requested && mu_node_state_is_to_end(sched, node)) {
+            action = requested;
+        }
         found->fence = mu_action_new(sched, NULL, mu_key(MU_VERB_FENCE), node);
         found->fence->kind = MU_ACTION_FENCE;
         found->fence->flags |= MU_FLAG_OPTIONAL;

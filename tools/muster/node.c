@@ -438,9 +438,54 @@ warn_unfenceable(struct mu_tool *tool, const char *name)
     }
 }
 
+/* Gets a key for the newest fencing of a node: its end and its position in the history. The key
+ * is empty unless that fencing has succeeded with 'action' (null: any). */
+static int
+get_fencing_key(struct mu_tool *tool, const char *name, const char *action, const char **ret_key)
+{
+    json_t *status = NULL;
+    const json_t *row;
+    size_t i;
+    int code = mu_live_status(tool, &status);
+
+    *ret_key = "";
+    json_array_foreach(json_object_get(status, "fencing"), i, row)
+    {
+        if (mu_field_is(row, "target", name) && !mu_field_is(row, "action", "on")) {
+            bool is_done = mu_field_is(row, "state", "done") && mu_field_text(row, "ended") &&
+                           (!action || mu_field_is(row, "action", action));
+
+            *ret_key =
+                is_done ? mu_text_make(&tool->arena, "%s %zu", mu_field_text(row, "ended"), i) : "";
+        }
+    }
+    json_decref(status);
+    return code;
+}
+
+/* A cluster is also idle when the fencing was cancelled, or has never started. */
+static int
+await_fencing(struct mu_tool *tool, const char *name, const char *action, const char *before)
+{
+    const char *after = "";
+    int code = mu_client_settle(tool);
+
+    code = code ? code : get_fencing_key(tool, name, action, &after);
+    if (!code && (!*after || strcmp(before, after) == 0)) {
+        return mu_tool_fail(tool,
+                            "cannot confirm that node \"%s\" was fenced as requested; run \"muster "
+                            "fence history\" and \"muster fence check\"",
+                            name);
+    }
+    return code;
+}
+
 int
 mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
 {
+    const char *action = mu_arguments_text(tool, "--action");
+    bool is_awaited = tool->is_waiting && !tool->is_dry_run && !tool->file;
+    const char *before = "";
     int code;
 
     if (!tool->is_forced && !tool->is_yes && !tool->is_dry_run &&
@@ -452,7 +497,10 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_fail(tool, "cancelled: node \"%s\" was not fenced",
                             argv[0]);
     }
-    code = mu_request_send(tool, "fence", (const char *[]){"node", argv[0], NULL});
+    code = is_awaited ? get_fencing_key(tool, argv[0], action, &before) : MU_TOOL_OK;
+    code = code ? code
+                : mu_request_send(tool, "fence",
+                                  (const char *[]){"node", argv[0], "action", action, NULL});
     if (code) {
         return code;
     }
@@ -461,7 +509,7 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
         (void)fflush(stdout);
     }
     warn_unfenceable(tool, argv[0]);
-    return mu_client_settle(tool);
+    return is_awaited ? await_fencing(tool, argv[0], action, before) : MU_TOOL_OK;
 }
 
 int

@@ -270,6 +270,22 @@ outcome(const json_t *one)
                                              : "pending";
 }
 
+/* Another action than "off" does not satisfy --fence. */
+static bool
+is_sufficient(const struct call *call, const json_t *one)
+{
+    return call->what != 'F' || mu_field_is(one, "action", "off");
+}
+
+static int
+fence_request(struct mu_tool *tool, const struct call *call)
+{
+    const char *action = call->what == 'F' ? "off" : call->what == 'B' ? "reboot" : NULL;
+
+    return mu_pcmk_exit_of(mu_request_send(
+        tool, "fence", (const char *[]){"node", call->node, "action", action, NULL}));
+}
+
 /* Waits for a fencing that ends after 'since_ms'. */
 static int
 wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
@@ -285,7 +301,7 @@ wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
         code = fencing_of(tool, &fencing);
         one = newest(fencing, call->node);
         if (one && time_ms(one, "ended") >= since_ms) {
-            word = outcome(one);
+            word = is_sufficient(call, one) ? outcome(one) : "failed";
         }
         json_decref(fencing);
         if (code || strcmp(word, "success") == 0) {
@@ -293,9 +309,9 @@ wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
         }
         if (strcmp(word, "failed") == 0) {
             (void)fprintf(stderr,
-                          "%s: node \"%s\" was not fenced: it was found to be "
-                          "down already, or it has rejoined; run \"muster "
-                          "status\"\n",
+                          "%s: node \"%s\" was not fenced as requested: the fence device "
+                          "failed, or the node has rebooted or rejoined; run \"muster fence "
+                          "history\"\n",
                           tool->program, call->node);
             return MU_PCMK_ERROR;
         }
@@ -320,7 +336,7 @@ fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
     int64_t now_ms = mu_tool_now_ms();
     int code = fencing_of(tool, &fencing);
     const json_t *one = newest(fencing, call->node);
-    const char *word = one ? outcome(one) : "failed";
+    const char *word = one && is_sufficient(call, one) ? outcome(one) : "failed";
     bool is_under_way = strcmp(word, "pending") == 0;
     bool is_done =
         strcmp(word, "success") == 0 && time_ms(one, "ended") >= since_ms;
@@ -330,8 +346,7 @@ fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
         return code;
     }
     if (!is_under_way) {
-        code = mu_pcmk_exit_of(mu_request_send(
-            tool, "fence", (const char *[]){"node", call->node, NULL}));
+        code = fence_request(tool, call);
     }
     return code ? code : wait_since(tool, call, now_ms - CLOCKS_MS);
 }
@@ -346,8 +361,7 @@ fence(struct mu_tool *tool, const struct call *call)
     if (call->tolerance_ms > 0) {
         return fence_since(tool, call, now_ms - call->tolerance_ms);
     }
-    code = mu_pcmk_exit_of(mu_request_send(
-        tool, "fence", (const char *[]){"node", call->node, NULL}));
+    code = fence_request(tool, call);
     return code ? code : wait_since(tool, call, now_ms - CLOCKS_MS);
 }
 

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_FENCE_REQUEST_H
+#define MU_REPLICA_FENCE_REQUEST_H
+
+/* Fence request: validates a user's request to fence a node, and starts the fencing.
+ *
+ * The request is recorded in the node's transient attributes, so that the scheduler starts the
+ * fencing later if there is no device or no quorum now. For a node that is down, the fencing
+ * starts at once or is refused: it must not hit the node when it returns.
+ *
+ * Invariant: a request for "off" is never completed by a reboot. */
+
+#include "replica/apply.h"
+
+/* Returns 0 if the members can carry out 'action' (empty: fencing-action) on 'node', or else
+ * -EBADMSG or -EPROTO. The sender calls it too, because an older release refuses nothing. */
+MU_NODISCARD int mu_fence_request_check(const struct mu_state *state,
+                                        const struct mu_state_node *node, const char *action,
+                                        struct mu_errbuf *err);
+
+/* Applies the request. Errors as above, with the state unchanged. */
+MU_NODISCARD int mu_fence_request_apply(struct mu_apply *apply, struct mu_state_node *node,
+                                        const char *action, struct mu_errbuf *err);
+
+/* Returns whether a request to power off 'node', which can be null, is pending. */
+bool mu_fence_request_is_off(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Powers off a node that was just fenced in another way, if a device can do that. */
+void mu_fence_request_power_off(struct mu_apply *apply, uint32_t node_id);
+
+#endif /* MU_REPLICA_FENCE_REQUEST_H */
