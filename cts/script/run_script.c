@@ -23,7 +23,6 @@
  *                          "disks", to the disks of a node that runs on
  *   cut NODE, kill NODE, freeze NODE, thaw NODE
  *                          power off; kill -9, stop and continue the daemon
- *   answer                 shows the outcome of the newest request
  *   fence NODE TARGET [off|reboot]
  *                          a client of the node asks for a fencing
  *   unguard NODE SECONDS   kill -9 of its guard, which is away for so long
@@ -47,7 +46,10 @@
  *   show                   shows what runs where, in truth
  *   held                   shows what is planned and would not be safe, and why
  *   locks                  shows what waits for a node that has left
- *   ticket TICKET grant|revoke|standby|activate
+ *   ticket TICKET grant|revoke|standby|activate [SECONDS]
+ *                          with a lease that ends after so long
+ *   fill NODE SECONDS      its disk is full for so long
+ *   stall NODE SECONDS     its disk is slow for so long
  *   tickets                shows those of this site
  *   rest                   shows what a client that waits hears on each node
  *   record                 shows who changed the configuration last, and why
@@ -322,6 +324,29 @@ show_locks(const struct script *script)
 }
 
 static void
+impair_disk(struct script *script, char **words)
+{
+    struct mu_sim_disk *disk = &script->sim->nodes[node_of(script, words[1])].disk;
+    int64_t *until_us = strcmp(words[0], "fill") == 0 ? &disk->full_until_us : &disk->slow_until_us;
+
+    *until_us = script->sim->world.now_us + seconds_of(script, words[2]);
+}
+
+static void
+change_ticket(struct script *script, char **words, unsigned count)
+{
+    struct mu_sim *sim = script->sim;
+    const struct mu_state *state = state_of_any(sim);
+    const char *changes = words[2];
+
+    if (count > 3 && state) {
+        changes = mu_text_make(&sim->world.arena, "%s\nexpires=%lld", changes,
+                               state->wall_ms / 1000 + strtoll(words[3], NULL, 10));
+    }
+    mu_sim_client_ticket(sim, words[1], changes);
+}
+
+static void
 show_tickets(const struct script *script)
 {
     const struct mu_state *state = state_of_any(script->sim);
@@ -345,16 +370,6 @@ show_leases(const struct script *script)
 
         fprintf(script->out, "  %s: %s\n", state->nodes[i].name, lease ? lease : "none");
     }
-}
-
-static void
-show_answer(const struct script *script)
-{
-    static const char *const words[] = {"waiting", "done", "failed", "unknown"};
-    const struct mu_sim_clients *clients = &script->sim->clients;
-
-    mu_assert(clients->requests_count > 0);
-    fprintf(script->out, "  %s\n", words[clients->requests[clients->requests_count - 1].state]);
 }
 
 static void
@@ -638,7 +653,9 @@ act(struct script *script, char **words, unsigned count)
         mu_sim_client_score(sim, node_of(script, words[1]), words[2],
                             (uint32_t)strtoul(words[3], NULL, 10));
     } else if (is_command(words, count, "ticket", 3)) {
-        mu_sim_client_ticket(sim, words[1], words[2]);
+        change_ticket(script, words, count);
+    } else if (is_command(words, count, "fill", 3) || is_command(words, count, "stall", 3)) {
+        impair_disk(script, words);
     } else {
         return mu_script_remote_act(sim, words, count);
     }
@@ -687,8 +704,6 @@ play_line(struct script *script, char *line)
         show_leases(script);
     } else if (is_command(words, count, "fencings", 1)) {
         show_fencings(script);
-    } else if (is_command(words, count, "answer", 1)) {
-        show_answer(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (is_command(words, count, "changed", 1)) {

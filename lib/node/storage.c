@@ -18,6 +18,7 @@
 #include "node/core_private.h"
 #include "replica/remotes_kept.h"
 #include "replica/removed.h"
+#include "replica/ticket.h"
 
 static const int64_t RETRY_MS = 5000;
 
@@ -141,7 +142,7 @@ static void
 kept_visit(struct mu_archive *archive, struct kept *kept)
 {
     mu_state_visit_kept(archive, kept->state);
-    if (mu_archive_more(archive, kept->down_count > 0 || kept->remotes.is_present)) {
+    if (mu_archive_more(archive, kept->boot_id != NULL)) {
         mu_body_ids(archive, kept->down_ids, &kept->down_count);
         mu_archive_u32(archive, &kept->ring.node);
         mu_archive_u64(archive, &kept->ring.seq);
@@ -201,10 +202,30 @@ record_visit(struct mu_archive *archive, struct record *record)
     }
 }
 
+static struct kept *kept_read(const struct mu_core *core, struct mu_arena *arena);
+
+/* Zero without tickets. */
+static struct mu_digest
+tickets_digest(const struct mu_state *state, struct mu_arena *scratch)
+{
+    struct mu_state *only;
+    struct mu_span bytes;
+
+    if (state->tickets_count == 0) {
+        return (struct mu_digest){0};
+    }
+    only = mu_arena_new(scratch, struct mu_state, 1);
+    only->tickets = state->tickets;
+    only->tickets_count = state->tickets_count;
+    bytes = mu_body_encode(scratch, mu_state_visit_kept, only);
+    return mu_digest_of(bytes.data, bytes.size);
+}
+
 void
 mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot)
 {
     struct promise promise = {0};
+    const struct kept *kept;
     struct record record = {0};
 
     core->is_damaged = boot->is_damaged;
@@ -224,6 +245,10 @@ mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot)
         } else {
             core->is_damaged = true;
         }
+    }
+    kept = kept_read(core, &core->scratch);
+    if (kept) {
+        core->storage.tickets = tickets_digest(kept->state, &core->scratch);
     }
     if (boot->config.size > 0) {
         if (mu_body_decode(&core->scratch, boot->config, record_visit,
@@ -263,6 +288,30 @@ mu_storage_hello(const struct mu_core *core, struct mu_body_hello *hello)
     hello->durable_epoch = rank_epoch(core);
 }
 
+/* While the site was down, booth might have moved a ticket even within its lease; if not, booth
+ * grants it again. After a mere restart of the daemon the resources still run, and the lease
+ * holds. 'boot_id' is that of the record, or null. */
+static void
+tickets_expire(struct mu_core *core, const char *boot_id)
+{
+    bool has_rebooted = boot_id && strcmp(boot_id, core->boot_id) != 0;
+
+    for (uint32_t i = 0; i < core->state.tickets_count; i++) {
+        struct mu_status_ticket *ticket = &core->state.tickets[i];
+        int64_t expiry_s = mu_ticket_expiry_s(ticket);
+
+        if (ticket->is_granted && expiry_s != INT64_MAX &&
+            (has_rebooted || mu_ticket_has_expired(ticket, core->wall_ms) ||
+             (!boot_id && expiry_s <= core->wall_ms / 1000))) {
+            ticket->is_granted = false;
+            mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+                          "ticket \"%s\" is no longer granted: it might have moved to another "
+                          "site while the cluster was down; booth must grant it again",
+                          ticket->id);
+        }
+    }
+}
+
 static void
 kept_load(struct mu_core *core)
 {
@@ -282,30 +331,7 @@ kept_load(struct mu_core *core)
                       "resource stays locked to a node, and no ticket is "
                       "granted");
     }
-}
-
-/* The ticket manager (booth) has let a ticket go once its lease has expired: another
- * site may have it now. */
-static void
-tickets_expire(struct mu_core *core)
-{
-    for (uint32_t i = 0; i < core->state.tickets_count; i++) {
-        struct mu_status_ticket *ticket = &core->state.tickets[i];
-
-        for (uint32_t k = 0; k < ticket->attributes_count && ticket->is_granted; k++) {
-            int64_t expires_s = 0;
-
-            if (strcmp(ticket->attributes[k].name, "expires") == 0 &&
-                mu_text_parse_int64(ticket->attributes[k].value, &expires_s) == 0 &&
-                expires_s <= core->wall_ms / 1000) {
-                ticket->is_granted = false;
-                mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
-                              "ticket \"%s\" expired while the cluster was "
-                              "down and is no longer granted",
-                              ticket->id);
-            }
-        }
-    }
+    tickets_expire(core, kept.boot_id);
 }
 
 void
@@ -356,7 +382,6 @@ mu_storage_load(struct mu_core *core, bool is_forced)
     struct mu_state *state = &core->state;
 
     kept_load(core);
-    tickets_expire(core);
     if (bytes.size == 0) {
         return;
     }
@@ -511,18 +536,6 @@ is_kept_empty(const struct mu_state *state)
            state->remotes_count == 0 && down_list(state, ids) == 0;
 }
 
-static size_t
-ticket_size(const struct mu_status_ticket *ticket)
-{
-    size_t size = strlen(ticket->id) + 4 * sizeof(uint64_t);
-
-    for (uint32_t i = 0; i < ticket->attributes_count; i++) {
-        size += strlen(ticket->attributes[i].name) +
-                strlen(ticket->attributes[i].value) + 2 * sizeof(uint64_t);
-    }
-    return size;
-}
-
 /* Tickets come first: without one a site stays down until somebody grants it
  * again; so many locks just wait for the first node that starts it again. */
 static struct mu_span
@@ -540,7 +553,7 @@ kept_encode(struct mu_core *core)
     reserved = mu_removed_reserve(&state);
     size = mu_remotes_kept_size(&kept->remotes) + reserved;
     while (tickets < state.tickets_count) {
-        size += ticket_size(&state.tickets[tickets]);
+        size += mu_ticket_size(&state.tickets[tickets]);
         if (size > KEPT_SIZE_MAX) {
             break;
         }
@@ -561,8 +574,11 @@ kept_encode(struct mu_core *core)
     state.removed_count = removed.count;
     kept->state = &state;
     kept->ring = core->membership.ring;
-    kept->boot_id = core->boot_id;
     kept->down_count = down_list(&state, kept->down_ids);
+    if (kept->down_count > 0 || kept->remotes.is_present ||
+        (tickets > 0 && mu_state_level(&state) >= MU_FEATURE_TICKET_COMMIT)) {
+        kept->boot_id = core->boot_id;
+    }
     return mu_body_encode(&core->scratch, kept_visit, kept);
 }
 
@@ -608,11 +624,11 @@ promise_again(const struct mu_core *core)
 }
 
 static void
-promise_persist(struct mu_core *core, struct promise *promise)
+promise_persist(struct mu_core *core, struct promise *promise, struct mu_span kept)
 {
     struct mu_effect *effect = mu_core_add(core, MU_EFFECT_PERSIST);
-    struct mu_span kept = kept_encode(core);
 
+    core->storage.pending_tickets = tickets_digest(&core->state, &core->scratch);
     mu_arena_reset(&core->storage.kept_arena);
     core->storage.kept = (struct mu_span){
         mu_arena_copy(&core->storage.kept_arena, kept.data, kept.size), kept.size};
@@ -629,6 +645,40 @@ promise_persist(struct mu_core *core, struct promise *promise)
     effect->persist.type = MU_PERSIST_EPOCH;
     effect->persist.bytes =
         mu_body_encode(&core->scratch, promise_visit, promise);
+}
+
+/* What is stored beside an earlier promise, with the current tickets. */
+static struct mu_span
+kept_encode_tickets(struct mu_core *core)
+{
+    struct mu_state empty = {.removed_index = UINT64_MAX};
+    const struct kept *stored = kept_read(core, &core->scratch);
+    struct kept kept = stored ? *stored : (struct kept){.state = &empty};
+
+    kept.state->tickets = core->state.tickets;
+    kept.state->tickets_count = core->state.tickets_count;
+    return mu_body_encode(&core->scratch, kept_visit, &kept);
+}
+
+/* A record or a step can make this disk the newest, so the tickets go first; see ticket.h.
+ * Returns whether they are stored. A damaged disk must not look sound before it has a record. */
+static bool
+tickets_consider(struct mu_core *core)
+{
+    bool is_current = core->storage.promised_epoch == core->state.epoch;
+
+    if (mu_digest_is_equal(core->storage.tickets, tickets_digest(&core->state, &core->scratch)) ||
+        mu_state_level(&core->state) < MU_FEATURE_TICKET_COMMIT ||
+        (core->is_damaged && !is_current)) {
+        return true;
+    }
+    if (mu_instant_is_due(core->storage.epoch_hold, core->now)) {
+        struct promise promise = promise_again(core);
+
+        promise_persist(core, &promise, is_current ? kept_encode(core) : kept_encode_tickets(core));
+        core->storage.is_kept_stored = is_current;
+    }
+    return false;
 }
 
 static bool
@@ -1073,17 +1123,17 @@ mu_storage_consider(struct mu_core *core)
     }
     if (mu_instant_is_due(core->storage.epoch_hold, core->now) && is_kept_due(core)) {
         promise = promise_again(core);
-        promise_persist(core, &promise);
+        promise_persist(core, &promise, kept_encode(core));
         return;
     }
-    if (!core->state.is_quorate || !config_consider(core) ||
+    if (!core->state.is_quorate || !tickets_consider(core) || !config_consider(core) ||
         !mu_apply_may_complete(&core->state)) {
         return;
     }
     if (is_promise_due(core)) {
         if (mu_instant_is_due(core->storage.epoch_hold, core->now)) {
             promise = promise_make(core);
-            promise_persist(core, &promise);
+            promise_persist(core, &promise, kept_encode(core));
         }
     } else if (is_promise_unknown(core)) {
         promised_send(core);
@@ -1197,6 +1247,7 @@ mu_storage_stored(struct mu_core *core, const struct mu_event_stored *event)
             ->kind = MU_LOG_STATE_NOT_WRITABLE;
         return;
     }
+    core->storage.tickets = core->storage.pending_tickets;
     core->storage.promised_epoch = core->storage.epoch_persist_epoch;
     core->storage.promised_count = core->storage.epoch_persist_count;
     memcpy(core->storage.promised_ids, core->storage.epoch_persist_ids,

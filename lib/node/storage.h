@@ -79,6 +79,8 @@ struct mu_core_storage {
     uint64_t kept_serial;          /* Of the state from which 'kept' was made. */
     uint64_t kept_stamp;           /* Changes with the state that was compared with it last. */
     uint32_t kept_locks_count;     /* Of that state. */
+    struct mu_digest tickets;      /* Digest of the tickets on disk. */
+    struct mu_digest pending_tickets; /* Digest of the tickets that are being written. */
     struct mu_instant config_hold; /* After a failure: nothing before that. */
     struct mu_instant epoch_hold;
 };

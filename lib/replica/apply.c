@@ -9,6 +9,7 @@
 #include "replica/fence.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
+#include "replica/ticket.h"
 
 /* Two TICKs: what a clock that is right can be away from the newest one. */
 static const int64_t WALL_SLACK_MS = 2000;
@@ -124,7 +125,10 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
 {
     struct mu_state *state = apply->state;
     int64_t elapsed_ms = body->time_ms > state->time_ms ? body->time_ms - state->time_ms : 0;
+    int64_t expected_ms = state->wall_ms + elapsed_ms;
 
+    /* One TICK from a clock that has jumped ahead ends no lease. */
+    mu_ticket_expire(apply, expected_ms < body->wall_ms ? expected_ms : body->wall_ms);
     state->time_ms += elapsed_ms;
     state->wall_ms = body->wall_ms;
     state->is_config_waiting = false; /* It would have come by now. */

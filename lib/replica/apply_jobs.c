@@ -17,6 +17,7 @@
 #include "replica/feature.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
+#include "replica/ticket.h"
 
 /* What may wait, and what is stored at once. */
 enum {
@@ -231,6 +232,24 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
     mu_apply_jobs_propose(apply);
 }
 
+/* The expiry of no job changes nothing, and every release can read it from disk. */
+void
+mu_apply_jobs_barrier(struct mu_apply *apply, uint64_t request)
+{
+    if (!is_waiting(apply->state, apply->sender_incarnation, request)) {
+        entry_add(apply, &(struct mu_job_entry){.type = MU_JOB_ENTRY_EXPIRE,
+                                                .incarnation = apply->sender_incarnation,
+                                                .request = request});
+    }
+    mu_apply_jobs_propose(apply);
+}
+
+static bool
+is_barrier(const struct mu_job_entry *entry)
+{
+    return entry->type == MU_JOB_ENTRY_EXPIRE && entry->id == 0;
+}
+
 void
 mu_apply_jobs_propose(struct mu_apply *apply)
 {
@@ -368,6 +387,7 @@ void
 mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *proposal)
 {
     struct mu_state *state = apply->state;
+    const struct mu_job_answer stored = {.text = "done"};
     struct mu_job_finishes finishes = {0};
     struct batch batch = {0};
     struct mu_outcome *applied;
@@ -384,7 +404,7 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
         struct mu_job_answer answer = mu_job_table_apply(
             &state->jobs, state->arena, apply->scratch, batch.epoch, entry);
 
-        entry_answer(apply, entry, &answer);
+        entry_answer(apply, entry, is_barrier(entry) ? &stored : &answer);
         mu_job_finishes_join(&finishes, answer.finished);
     }
     applied = mu_apply_add(apply, MU_OUTCOME_JOBS_APPLIED);
@@ -405,6 +425,8 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
                              "job update rejected: too few nodes could store "
                              "it: %s",
                              proposal->refusal)};
+    const struct mu_job_answer unstored = {
+        .error = -ENOSPC, .text = mu_ticket_describe_unstored(apply->scratch, proposal->refusal)};
     struct batch batch = {0};
 
     proposed_drop(apply->state);
@@ -413,7 +435,9 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
         return;
     }
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
-        entry_answer(apply, &batch.body.entries[i], &answer);
+        const struct mu_job_entry *entry = &batch.body.entries[i];
+
+        entry_answer(apply, entry, is_barrier(entry) ? &unstored : &answer);
     }
     mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_REQUEST, NULL, "jobs: %s",
                    answer.text);

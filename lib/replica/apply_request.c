@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What clients ask of the status: cleanup, attributes, fencing by hand,
- * tickets. Each is answered once, at the position where it was applied. */
+ * tickets. Each is answered once, at the position where it was applied;
+ * a ticket change when it is stored. */
 
 #include <errno.h>
 #include <string.h>
@@ -8,8 +9,6 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/failcount.h"
-#include "model/status_edit.h"
-#include "model/ticket_edit.h"
 #include "replica/apply.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
@@ -18,6 +17,7 @@
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
+#include "replica/ticket.h"
 
 /* Strikes what has ended off the record; what goes on stays. */
 static void
@@ -535,68 +535,6 @@ release_do(struct mu_apply *apply, const struct mu_body_request *body, struct mu
     return 0;
 }
 
-static struct mu_status_ticket *
-ticket_find(const struct mu_state *state, const char *id)
-{
-    for (uint32_t i = 0; i < state->tickets_count; i++) {
-        if (strcmp(state->tickets[i].id, id) == 0) {
-            return &state->tickets[i];
-        }
-    }
-    return NULL;
-}
-
-/* The rows are copied: pictures of the state share them. */
-static void
-ticket_forget(struct mu_state *state, const struct mu_status_ticket *ticket)
-{
-    struct mu_status_ticket *rows = mu_arena_new(
-        state->arena, struct mu_status_ticket, state->tickets_count + 1);
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < state->tickets_count; i++) {
-        if (&state->tickets[i] != ticket) {
-            rows[count++] = state->tickets[i];
-        }
-    }
-    state->tickets = rows;
-    state->tickets_count = count;
-}
-
-static int
-ticket_do(struct mu_apply *apply, const struct mu_body_request *body,
-          struct mu_errbuf *err)
-{
-    struct mu_state *state = apply->state;
-    struct mu_status_ticket wanted = {.id = body->name, .last_granted_s = -1};
-    struct mu_status_ticket *ticket;
-    int r;
-
-    if (!*body->name || strlen(body->name) >= MU_NAME_SIZE_MAX) {
-        mu_errbuf_set(err, "invalid ticket name \"%.40s\": empty or too long",
-                      body->name);
-        return -EBADMSG;
-    }
-    ticket = ticket_find(state, body->name);
-    if (strcmp(body->value, "forget") == 0) {
-        ticket_forget(state, ticket);
-        mu_apply_touch(apply);
-        return 0;
-    }
-    wanted = ticket ? *ticket : wanted;
-    r = mu_ticket_edit(state->arena, &wanted, body->value,
-                       mu_apply_bound_wall_ms(apply, body->wall_ms), err);
-    if (r == 0) {
-        ticket = mu_status_get_ticket(state->arena, &state->tickets,
-                                      &state->tickets_count,
-                                      mu_state_text(state, body->name));
-        wanted.id = ticket->id;
-        *ticket = wanted;
-        mu_apply_touch(apply);
-    }
-    return r;
-}
-
 /* Records a failure that somebody else has seen (crm_resource --fail). */
 static int
 fail_do(struct mu_apply *apply, const struct mu_body_request *body,
@@ -687,7 +625,7 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
     case MU_REQUEST_CONFIRM:
         return confirm_do(apply, body, err);
     case MU_REQUEST_TICKET:
-        return ticket_do(apply, body, err);
+        return mu_ticket_apply(apply, body, err);
     case MU_REQUEST_FAIL:
         return fail_do(apply, body, err);
     case MU_REQUEST_NODE_QUERY:
@@ -740,17 +678,18 @@ mu_apply_request(struct mu_apply *apply, const struct mu_body_request *body)
 {
     struct mu_state *state = apply->state;
     struct mu_errbuf err = {.text = "done"};
-    int r;
+    int r = 0;
 
-    if (mu_state_find_request(state, apply->sender_incarnation,
-                              body->request)) {
-        mu_apply_answer(apply, body->request, 0, "done");
-        return;
+    if (!mu_state_find_request(state, apply->sender_incarnation, body->request)) {
+        r = origin_check(apply, body, &err);
+        r = r < 0 ? r : request_do(apply, body, &err);
+        if (r == 0 && changes_state(body->type)) {
+            mu_state_add_request(state, apply->sender_incarnation, body->request);
+        }
     }
-    r = origin_check(apply, body, &err);
-    r = r < 0 ? r : request_do(apply, body, &err);
-    if (r == 0 && changes_state(body->type)) {
-        mu_state_add_request(state, apply->sender_incarnation, body->request);
+    if (r == 0 && body->type == MU_REQUEST_TICKET) {
+        mu_ticket_commit(apply, body->request);
+        return;
     }
     mu_apply_answer(apply, body->request, r, err.text);
 }

@@ -120,6 +120,10 @@ mu_state_dump_change(struct mu_state *state,
         mu_apply_request(&apply, &body);
     }
     answer = answer_find(&apply);
+    if (!answer && request->type == MU_REQUEST_TICKET) {
+        *ret_text = "done"; /* It is applied, and only waits for the disks. */
+        return 0;
+    }
     mu_assert(answer); /* Every request has one. */
     *ret_text = answer->text;
     return answer->error;

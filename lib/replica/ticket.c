@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/ticket.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "model/status_edit.h"
+#include "model/ticket_edit.h"
+
+/* The tickets' share of the disk space that is reserved beside a promise. */
+static const size_t TICKETS_SIZE_MAX = 16 << 10;
+
+static struct mu_status_ticket *
+ticket_find(const struct mu_state *state, const char *id)
+{
+    for (uint32_t i = 0; i < state->tickets_count; i++) {
+        if (strcmp(state->tickets[i].id, id) == 0) {
+            return &state->tickets[i];
+        }
+    }
+    return NULL;
+}
+
+/* The rows are copied: snapshots of the state share them. */
+static void
+ticket_forget(struct mu_state *state, const struct mu_status_ticket *ticket)
+{
+    struct mu_status_ticket *rows = mu_arena_new(
+        state->arena, struct mu_status_ticket, state->tickets_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < state->tickets_count; i++) {
+        if (&state->tickets[i] != ticket) {
+            rows[count++] = state->tickets[i];
+        }
+    }
+    state->tickets = rows;
+    state->tickets_count = count;
+}
+
+size_t
+mu_ticket_size(const struct mu_status_ticket *ticket)
+{
+    size_t size = strlen(ticket->id) + 4 * sizeof(uint64_t);
+
+    for (uint32_t i = 0; i < ticket->attributes_count; i++) {
+        size += strlen(ticket->attributes[i].name) +
+                strlen(ticket->attributes[i].value) + 2 * sizeof(uint64_t);
+    }
+    return size;
+}
+
+int64_t
+mu_ticket_expiry_s(const struct mu_status_ticket *ticket)
+{
+    for (uint32_t i = 0; i < ticket->attributes_count; i++) {
+        int64_t expiry_s;
+
+        if (strcmp(ticket->attributes[i].name, "expires") == 0 &&
+            mu_text_parse_int64(ticket->attributes[i].value, &expiry_s) == 0) {
+            return expiry_s;
+        }
+    }
+    return INT64_MAX;
+}
+
+bool
+mu_ticket_has_expired(const struct mu_status_ticket *ticket, int64_t wall_ms)
+{
+    int64_t expiry_s = mu_ticket_expiry_s(ticket);
+
+    /* A manual ticket of booth has no lease: its "expires" is a time before the grant, which can
+     * be rounded up. */
+    return ticket->is_granted && expiry_s <= wall_ms / 1000 &&
+           expiry_s > ticket->last_granted_s + 1;
+}
+
+void
+mu_ticket_expire(struct mu_apply *apply, int64_t wall_ms)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->tickets_count; i++) {
+        const struct mu_status_ticket *ticket = &state->tickets[i];
+
+        if (!mu_ticket_has_expired(ticket, wall_ms) ||
+            mu_state_level(state) < MU_FEATURE_TICKET_COMMIT) {
+            continue;
+        }
+        mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
+                       "ticket \"%s\" is revoked: its lease has expired; check that boothd is "
+                       "running at this site",
+                       ticket->id);
+        mu_status_get_ticket(state->arena, &state->tickets, &state->tickets_count, ticket->id)
+            ->is_granted = false;
+        mu_apply_touch(apply);
+    }
+}
+
+static bool
+needs_barrier(const struct mu_state *state)
+{
+    return state->config && mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT;
+}
+
+static bool
+is_usable(const struct mu_status_ticket *ticket)
+{
+    return ticket && ticket->is_granted && !ticket->is_standby;
+}
+
+/* Refuses a change that is known not to be storable, unless it takes the ticket away. 'former' can
+ * be null. */
+static int
+change_check(const struct mu_state *state, const struct mu_status_ticket *former,
+             const struct mu_status_ticket *wanted, struct mu_errbuf *err)
+{
+    size_t size = mu_ticket_size(wanted);
+    bool is_growing = !former || size > mu_ticket_size(former);
+
+    if (!needs_barrier(state) || (is_usable(former) && !is_usable(wanted))) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < state->tickets_count; i++) {
+        size += &state->tickets[i] == former ? 0 : mu_ticket_size(&state->tickets[i]);
+    }
+    if (is_growing && size > TICKETS_SIZE_MAX) {
+        mu_errbuf_set(err,
+                      "cannot store ticket \"%s\": all tickets together are limited to %zu bytes; "
+                      "delete unused tickets with \"crm_ticket --cleanup\"",
+                      wanted->id, TICKETS_SIZE_MAX);
+        return -E2BIG;
+    }
+    return is_usable(wanted) && !is_usable(former) ? mu_apply_may_change(state, "the ticket", err)
+                                                   : 0;
+}
+
+static int
+ticket_edit(struct mu_apply *apply, const struct mu_body_request *body,
+            struct mu_status_ticket *ticket, struct mu_errbuf *err)
+{
+    int64_t wall_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
+    const char *changes = body->value;
+
+    if (mu_state_level(apply->state) >= MU_FEATURE_TICKET_COMMIT) {
+        /* A grant that was delayed beyond its lease must not look like a manual one. */
+        wall_ms = body->wall_ms < wall_ms ? body->wall_ms : wall_ms;
+        /* An administrator takes over from booth. */
+        if (strcmp(changes, "grant") == 0 && mu_ticket_expiry_s(ticket) <= wall_ms / 1000) {
+            changes = "grant\n-expires";
+        }
+    }
+    return mu_ticket_edit(apply->state->arena, ticket, changes, wall_ms, err);
+}
+
+int
+mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body, struct mu_errbuf *err)
+{
+    struct mu_state *state = apply->state;
+    struct mu_status_ticket wanted = {.id = body->name, .last_granted_s = -1};
+    struct mu_status_ticket *ticket = ticket_find(state, body->name);
+    int r;
+
+    if (!*body->name || strlen(body->name) >= MU_NAME_SIZE_MAX) {
+        mu_errbuf_set(err, "invalid ticket name \"%.40s\": empty or too long", body->name);
+        return -EBADMSG;
+    }
+    if (strcmp(body->value, "forget") == 0) {
+        ticket_forget(state, ticket);
+        mu_apply_touch(apply);
+        return 0;
+    }
+    wanted = ticket ? *ticket : wanted;
+    r = ticket_edit(apply, body, &wanted, err);
+    r = r < 0 ? r : change_check(state, ticket, &wanted, err);
+    if (r < 0) {
+        return r;
+    }
+    ticket = mu_status_get_ticket(state->arena, &state->tickets, &state->tickets_count,
+                                  mu_state_text(state, body->name));
+    wanted.id = ticket->id;
+    *ticket = wanted;
+    mu_ticket_expire(apply, state->wall_ms);
+    mu_apply_touch(apply);
+    return 0;
+}
+
+const char *
+mu_ticket_describe_unstored(struct mu_arena *arena, const char *cause)
+{
+    return mu_text_make(arena,
+                        "the ticket change is in effect, but might be undone, because too few "
+                        "nodes could store it: %s; repeat the command until it succeeds before "
+                        "you grant the ticket at another site",
+                        cause);
+}
+
+void
+mu_ticket_commit(struct mu_apply *apply, uint64_t request)
+{
+    struct mu_errbuf err;
+    int r;
+
+    if (!needs_barrier(apply->state)) {
+        mu_apply_answer(apply, request, 0, "done");
+        return;
+    }
+    r = mu_apply_may_change(apply->state, "the ticket", &err);
+    if (r < 0) {
+        mu_apply_answer(
+            apply, request, r,
+            mu_ticket_describe_unstored(apply->scratch, "no majority of the nodes is available"));
+        return;
+    }
+    mu_apply_jobs_barrier(apply, request);
+}
