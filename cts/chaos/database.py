@@ -321,7 +321,9 @@ class Operator:
                 self.fault()
             self.command()
         self.recover()
-        if unused := [kind for kind in DECK if not self.results[kind, "accepted"]]:
+        # Most maintenance lasts until the end of its round.
+        if unused := [kind for kind in DECK
+                      if kind != "end-maintenance" and not self.results[kind, "accepted"]]:
             raise LabError(f"never accepted: {', '.join(unused)}; use more --commands")
         if 2 * sum(self.results[kind, "accepted"] for kind in DECK) < commands:
             raise LabError("most commands were refused")
