@@ -173,6 +173,12 @@ foretell(const struct mu_request *request, int64_t wall_ms, int error)
 
     ck_assert_int_eq(
         mu_state_dump_change(&picture->state, request, wall_ms, &arena, &text), error);
+    if (request->type == MU_REQUEST_TICKET && error == 0) {
+        /* Its answer waits for the disks, and meanwhile an empty plan is installed. */
+        picture->state.plan_version = picture->state.version;
+        picture->state.plan_number++;
+        picture->state.is_plan_dropped = false;
+    }
     outlook = (struct outlook){bytes_of(&picture->state),
                                plan_of(&picture->state, picture->coordinator, wall_ms)};
     picture_drop(picture);
