@@ -121,6 +121,11 @@ class Access(Users):
         done = self.lab.run("node1", *ask, f"--groups={others}", *show, check=False)
         self.assertIn('"anna" has no access to the cluster', done.stderr)
 
+    def test_a_worker_assesses_the_cluster_right_after_a_change(self):
+        self.good("configure", "primitive", "large", DUMMY, "params", f"fake={'x' * 40000}")
+        self.addCleanup(self.good, "--force", "configure", "delete", "large")
+        self.lab.shell("node1", "muster resource stop large && muster wait && muster api status")
+
     def directory_add(self, kind, name, number, **fields):
         """A user or group that only the NSS module of systemd knows."""
         record = {f"{kind}Name": name, "uid" if kind == "user" else "gid": number, **fields}
