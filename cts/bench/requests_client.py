@@ -4,7 +4,8 @@
 
 The hold is the most that musterd's main thread used between two responses to a second client, which
 keeps sending "version". It can span a few turns of the event loop. Caches are cold, and the best
-of three runs counts. The cost of a command includes musterd's workers.
+of three runs counts. The cost of a command includes all children of musterd; the best of four
+series counts, because some of these children do unrelated work.
 """
 
 import concurrent.futures
@@ -173,7 +174,7 @@ def main() -> int:
     set_role(20)
     print(f"{'COST':24}    root    role   ratio")
     for name in ("cold status", "repeated status", "change"):
-        root, role = (min(cost_ms(user, name) for _ in range(2)) for user in ("root", "olga"))
+        root, role = (min(cost_ms(user, name) for _ in range(4)) for user in ("root", "olga"))
         missed += report(name, [root, role, role / root], role / root > RATIO_MAX)
     print(f"{'HOLD':24}    root    role")
     cases = list_cases()
@@ -182,6 +183,10 @@ def main() -> int:
     missed += report_holds("status, 1,000 rules", cases["status"])
     set_role(1, 'read xpath:"//*[count(//*) = 0]"')
     missed += report_holds("status, quadratic XPath", cases["status"])
+    tags = "".join(f'<tag id="x{n}"><obj_ref id="r1"/></tag>' for n in range(25000))
+    hold = hold_ms("root", [frame("config", xml=changed_configuration().replace(
+        "<acls>", f"<tags>{tags}</tags><acls>"))])
+    missed += report("config, 1 MB more", [hold], hold > HOLD_MS_MAX)
     return 1 if missed else 0
 
 
