@@ -84,13 +84,15 @@ OTHERS = [
     "node attribute alpha set master-db 99", "node attribute beta delete master-db",
     "node utilization alpha set cpu 0", "node utilization alpha delete cpu",
 ]
+# Pacemaker 2.1.5 answers the move of a cloned group to a node by starting it there repeatedly.
 ALL = [f"resource {form.format(name)}" for form in RESOURCE_FORMS
-       for name in ("one", "both", "last", "copies", "dbs", "db", "log")] + OTHERS
+       for name in ("one", "both", "last", "copies", "dbs", "db", "log")
+       if not form.format(name).startswith("move log gamma")] + OTHERS
 
 
 def name_the_clone(command):
-    """For a primitive in a clone, Pacemaker bans the node of an arbitrary instance, or moves all
-    instances to one node. Muster acts on the clone."""
+    """For a primitive in a clone, Pacemaker bans the node of an arbitrary instance.
+    Muster acts on the clone."""
     return re.sub(r"(move|ban) (db|log)\b",
                   lambda found: f"{found[1]} {'dbs' if found[2] == 'db' else 'stacks'}", command)
 
@@ -125,6 +127,9 @@ class Crmsh(OnFile):
         link = f"{self.folder}/crm"
         os.symlink(PROGRAM, link)
         os.symlink("/bin/true", f"{self.folder}/ping")  # crmsh pings the nodes that it changes.
+        # It also asks the running cluster for their IDs.
+        os.chmod(self.write("crm_node", "#!/bin/sh\nprintf '%s %s member\\n' 1 alpha 2 beta 3 gamma\n"),
+                 0o755)
         self.good("configure", "load", "replace", "-", text=CONFIGURATION)
         self.settle()
         self.settle()

@@ -189,6 +189,11 @@ mu_operation_trace(struct mu_doc *cib, const struct mu_operation_trace *trace,
     }
     if (operations) {
         count = ops_trace(&edit, operations, trace);
+        if (count == 0 && trace->is_on && mu_text_equal_or_null(trace->name, "monitor") &&
+            mu_text_equal_or_null(trace->interval, "0")) {
+            (void)op_add(operations, "monitor"); /* A probe runs without being configured. */
+            count = ops_trace(&edit, operations, trace);
+        }
         r = mu_workspace_identify(&edit.workspace, primitive, NULL);
     }
     if (r == 0 && count == 0) {

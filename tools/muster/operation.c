@@ -195,5 +195,9 @@ mu_muster_operation_trace(struct mu_tool *tool, int argc, char **argv)
                                  argv[i]);
         }
     }
+    if (mu_text_equal_or_null(wanted.name, "probe")) {
+        wanted.name = "monitor";
+        wanted.interval = wanted.interval ? wanted.interval : "0";
+    }
     return mu_cib_edit_run(tool, change, &wanted);
 }
