@@ -796,6 +796,16 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     return "";
 }
 
+static const char *
+location_lift(const struct mu_why *why, const char *id, const char *resource)
+{
+    if (strcmp(id, MU_OVERRIDE_STOP_FIRST) == 0) {
+        return NULL;
+    }
+    return strncmp(id, "cli-", 4) == 0 ? mu_text_make(why->arena, "muster resource clear %s", resource)
+                                       : mu_text_make(why->arena, "muster configure delete %s", id);
+}
+
 const char *
 mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
             uint32_t instance, uint32_t node)
@@ -806,12 +816,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
 
     switch (reason->kind) {
     case MU_REASON_LOCATION:
-        if (strcmp(reason->source, MU_OVERRIDE_STOP_FIRST) == 0) {
-            return NULL;
-        }
-        return strncmp(reason->source, "cli-", 4) == 0
-                   ? mu_text_make(why->arena, "muster resource clear %s", bundle ? bundle : id)
-                   : mu_text_make(why->arena, "muster configure delete %s", reason->source);
+        return location_lift(why, reason->source, bundle ? bundle : id);
     case MU_REASON_THRESHOLD:
         return mu_text_make(why->arena, "muster resource cleanup %s%s%s",
                             part_name(why, reason->other), *where ? " " : "", where);
