@@ -142,8 +142,8 @@ class Access(Users):
         self.directory_add("group", "contractors", 50100)
         self.lab.shell("node1", f"cd {USERDB}; echo {{}} >finn:contractors.membership;"
                                 " mkfifo 50003.user; chmod -R a+rX .")
-        self.good("configure", "load", "replace", "-", text=CONFIGURATION + DIRECTORY)
-        self.addCleanup(self.good, "configure", "load", "replace", "-", text=CONFIGURATION)
+        self.good("configure", "load", "replace", "--replace-all", "-", text=CONFIGURATION + DIRECTORY)
+        self.addCleanup(self.good, "configure", "load", "replace", "--replace-all", "-", text=CONFIGURATION)
 
         def command(uid, groups, *words):
             # Unlike setpriv, this does not ask the name service itself.
@@ -186,7 +186,7 @@ class Access(Users):
         self.assertEqual(self.run_as("bert", *stop, group=group).returncode, 0)
 
     def test_cib_user_is_obeyed_or_refused(self):
-        self.good("configure", "load", "replace", "-", text=CONFIGURATION)
+        self.good("configure", "load", "replace", "--replace-all", "-", text=CONFIGURATION)
         pcmk = self.lab.shell("node1", "dirname $(command -v muster)").strip() + "/../libexec/muster/pcmk"
         query = [f"{pcmk}/cibadmin", "-Q"]
         change = [f"{pcmk}/crm_attribute", "-n", "batch-limit", "-v", "7"]
@@ -207,8 +207,8 @@ class Access(Users):
                          '^crm_mon: user "stranger" not found; unset CIB_user')
 
     def test_operator_undoes_what_he_may_do(self):
-        self.good("configure", "load", "replace", "-", text=CONFIGURATION + OPERATOR)
-        self.addCleanup(self.good, "configure", "load", "replace", "-", text=CONFIGURATION)
+        self.good("configure", "load", "replace", "--replace-all", "-", text=CONFIGURATION + OPERATOR)
+        self.addCleanup(self.good, "configure", "load", "replace", "--replace-all", "-", text=CONFIGURATION)
         self.settle()
         for line in ("resource restart web",
                      "node standby node1", "node online node1",

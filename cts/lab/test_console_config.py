@@ -25,7 +25,7 @@ LOSE_RESPONSE = """(real => window.fetch = async (path, options) => {
 
 class Configuration(ConsoleTest):
     def setUp(self):
-        self.good("--force", "configure", "load", "replace", "-", text=f"""
+        self.good("--force", "configure", "load", "replace", "--replace-all", "-", text=f"""
             primitive power stonith:fence_lab
             primitive mail ocf:heartbeat:Dummy params fake="{MARKUP}" op monitor interval=5s
             primitive web ocf:heartbeat:Dummy op monitor interval=5s

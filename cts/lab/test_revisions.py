@@ -86,6 +86,9 @@ class Revisions(LabTest):
         self.good("configure", "filter", "sed s/stale/good/\\;s/rack=7/rack=8/; muster resource unmanage a >&2")
         for text in ("copy=stale", "rack=8", "is-managed=false", "fence-peer"):
             self.assertIn(text, self.configuration())
+        self.good("configure", text="erase\nload update /tmp/old.crm\nnode node2 attributes rack=9\ncommit\n")
+        for text in ("copy=stale", "rack=9", "is-managed=false", "fence-peer"):
+            self.assertIn(text, self.configuration())
         self.good("configure", "filter", "sed s/is-managed=false//")
         self.good("configure", text="delete fence-peer\ncommit\n")
         self.assertNotRegex(self.configuration(), "is-managed|fence-peer")
@@ -105,7 +108,8 @@ class Revisions(LabTest):
         self.good("node", "attribute", "node2", "set", "copy", "broken")
         done = self.tool("apply", "/tmp/old.crm")
         self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr, '(?s)"broken" to "good".*--force')
+        self.assertRegex(done.stderr, '(?s)"broken".*"good".*--force')
+        self.assertTrue(json.loads(self.good("apply", "/tmp/old.crm", "--dry-run", "--format=json"))["unknown_writer"])
         self.assertEqual(self.tool("cluster", "restore", "/tmp/old.tar", "--yes").returncode, 1)
         self.good("apply", "/tmp/old.crm", "--keep-unknown")
         self.assertIn("copy=broken", self.configuration())

@@ -46,7 +46,7 @@ static const struct writes {
      MU_WRITER_OVERRIDE,
      {"primitive web Dummy meta $id=cli-maintenance-web inf: rule date lt 2099-01-01 "
       "maintenance=true meta $id=web-meta_attributes priority=1",
-      "primitive web Dummy meta $id=web-meta_attributes priority=1 target-role=Stopped",
+      "primitive web Dummy meta $id=web-meta_attributes priority=1 is-managed=false",
       "primitive web Dummy meta $id=web-meta_attributes priority=1"}},
 };
 
@@ -94,6 +94,8 @@ apply(const char *text)
     options.proposed = text_apply(text, MU_CRM_PUSH);
     options.current = current;
     options.writers = writers;
+    options.origin =
+        mu_preserve_classify(&arena, (struct mu_span){(const unsigned char *)text, strlen(text)});
     findings = mu_preserve_run(&arena, &options);
     (void)commit(options.proposed, MU_SOURCE_FILE);
     return findings;
@@ -177,11 +179,12 @@ START_TEST(a_file_can_change_and_remove_its_declarations)
 }
 END_TEST
 
-START_TEST(a_value_that_an_override_never_had_is_a_declaration)
+START_TEST(a_file_can_stop_a_resource_that_a_command_started)
 {
     (void)apply("primitive a Dummy\ngroup g a");
+    (void)change(MU_SOURCE_COMMAND, "primitive a Dummy meta target-role=Stopped");
     (void)change(MU_SOURCE_COMMAND, "primitive a Dummy meta target-role=Started");
-    (void)apply("primitive a Dummy meta target-role=Stopped\ngroup g a");
+    (void)apply("node n1\nprimitive a Dummy meta target-role=Stopped\ngroup g a");
     ck_assert(has("Stopped"));
     (void)change(MU_SOURCE_COMMAND, "primitive a Dummy meta target-role=Started");
     (void)apply("primitive a Dummy\ngroup g a meta target-role=Stopped");
@@ -219,23 +222,57 @@ END_TEST
 START_TEST(a_corrected_or_loaded_value_of_an_agent_stays_protected)
 {
     (void)change(MU_SOURCE_AGENT, "node n2 attributes copy=good");
+    (void)change(MU_SOURCE_COMMAND, "node n2 attributes copy=worse");
     (void)change(MU_SOURCE_COMMAND, "node n2 attributes copy=stale");
-    ck_assert(is_only(apply(CLUSTER), MU_PRESERVE_UNKNOWN));
-    (void)apply(RESOURCES);
+    ck_assert(is_only(apply(RESOURCES), MU_PRESERVE_UNKNOWN));
     ck_assert(is_only(apply(CLUSTER "property db_REPL_INFO=n1"), MU_PRESERVE_IMPORTED));
     ck_assert(is_only(apply(CLUSTER "property db_REPL_INFO=n2"), MU_PRESERVE_UNKNOWN));
+    (void)apply(CLUSTER);
+    (void)change(MU_SOURCE_EXTERNAL, FENCE("peer", "n1"));
+    (void)change(MU_SOURCE_COMMAND, "delete peer");
+    (void)apply(CLUSTER FENCE("peer", "n1"));
+    ck_assert(is_only(apply(CLUSTER), MU_PRESERVE_UNKNOWN));
 }
 END_TEST
 
-START_TEST(a_constraint_is_lost_quietly_only_with_its_service)
+/* A protection, and a file that evades it. */
+static const char *const orphans[][2] = {
+    {FENCE("peer", "n1"), RESOURCES "ms renamed db"},
+    {FENCE("peer", "n1"), "primitive web Dummy"},
+    {"node n2 attributes db-copy=stale", "primitive new Stateful\nclone dbs new meta promotable=1"},
+    {"clone dbs db meta promotable=true maintenance=true", RESOURCES "clone dbs web"},
+};
+
+START_TEST(a_protection_is_not_lost_quietly)
 {
-    (void)change(MU_SOURCE_EXTERNAL, FENCE("peer", "n1"));
-    if (_i) {
-        ck_assert(apply("primitive web Dummy").count == 0);
-    } else {
-        ck_assert(is_only(apply(RESOURCES "ms renamed db"), MU_PRESERVE_ORPHANED));
-    }
-    ck_assert(!has("peer"));
+    mu_preserve_findings findings;
+
+    (void)change(MU_SOURCE_EXTERNAL, orphans[_i][0]);
+    findings = apply(orphans[_i][1]);
+    ck_assert(findings.count > 0 && findings.items[0].outcome == MU_PRESERVE_ORPHANED);
+}
+END_TEST
+
+START_TEST(a_written_file_can_turn_an_override_on_again)
+{
+    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=true");
+    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=false");
+    (void)apply(RESOURCES "property maintenance-mode=true");
+    ck_assert(has("maintenance-mode=true"));
+    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=false");
+    (void)apply(RESOURCES "property maintenance-mode=true");
+    ck_assert(has("maintenance-mode=false"));
+    (void)apply("property maintenance-mode=true");
+    ck_assert(has("maintenance-mode=true"));
+}
+END_TEST
+
+START_TEST(a_rollback_keeps_the_kind_of_writer)
+{
+    (void)change(MU_SOURCE_COMMAND, "rsc_defaults is-managed=true");
+    (void)change(MU_SOURCE_ROLLBACK, "rsc_defaults is-managed=false\nproperty maintenance-mode=on");
+    (void)apply(CLUSTER);
+    ck_assert(has("is-managed=false") && !has("maintenance-mode"));
 }
 END_TEST
 
@@ -266,11 +303,13 @@ main(void)
     tcase_add_checked_fixture(cases, setup, teardown);
     tcase_add_loop_test(cases, no_saved_file_changes_what_others_wrote, 0, 10);
     tcase_add_test(cases, a_file_can_change_and_remove_its_declarations);
-    tcase_add_test(cases, a_value_that_an_override_never_had_is_a_declaration);
+    tcase_add_test(cases, a_file_can_stop_a_resource_that_a_command_started);
     tcase_add_test(cases, replacing_overrides_keeps_the_values_of_agents);
     tcase_add_loop_test(cases, an_unknown_writer_matters_only_for_promotions, 0, 2);
     tcase_add_test(cases, a_corrected_or_loaded_value_of_an_agent_stays_protected);
-    tcase_add_loop_test(cases, a_constraint_is_lost_quietly_only_with_its_service, 0, 2);
+    tcase_add_loop_test(cases, a_protection_is_not_lost_quietly, 0, COUNT(orphans));
+    tcase_add_test(cases, a_written_file_can_turn_an_override_on_again);
+    tcase_add_test(cases, a_rollback_keeps_the_kind_of_writer);
     tcase_add_test(cases, the_rows_of_deleted_entries_are_limited);
     suite_add_tcase(suite, cases);
     runner = srunner_create(suite);

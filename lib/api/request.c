@@ -86,7 +86,7 @@ mu_request_read(const json_t *wish, const char *user,
     }
     if (source && !mu_writers_parse_source(source, &ret_request->source)) {
         mu_errbuf_set(err, "invalid value for field \"source\": expected external, command, "
-                           "file, backup or agent");
+                           "file, backup, rollback, terminal or agent");
         return -EINVAL;
     }
     if (ret_request->type == MU_REQUEST_CONFIG) {

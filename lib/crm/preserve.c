@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "crm/crm.h"
 #include "crm/graft.h"
 #include "model/names.h"
 
@@ -23,6 +24,7 @@ struct merge {
     struct mu_map rows; /* See mu_writers_index(). */
     bool had_promotable;
     bool has_promotable;
+    MU_VEC(const char *) renamed; /* Primitives that leave a promotable clone which stays. */
     MU_VEC(struct versions) kept;
     struct mu_map kept_keys;
     mu_preserve_findings findings;
@@ -36,7 +38,9 @@ entry_describe(struct mu_arena *arena, const struct mu_cib_entry *entry)
 
     if (!holder) {
         return mu_text_make(arena, "%s \"%s\"",
-                            mu_doc_is(entry->holder, "constraints") ? "constraint" : "property",
+                            mu_doc_is(entry->holder, "constraints")  ? "constraint"
+                            : mu_doc_is(entry->holder, "crm_config") ? "property"
+                                                                     : "resource default",
                             entry->name);
     }
     return mu_text_make(arena, "attribute \"%s\" of %s \"%s\"", entry->name,
@@ -62,7 +66,7 @@ finding_add(struct merge *merge, enum mu_preserve_outcome outcome, const struct 
         .entry = entry_describe(merge->arena, one->entry),
         .current = value_describe(merge->arena, one->current, "present"),
         .proposed =
-            value_describe(merge->arena, one->proposed, one->current ? "different" : "present")};
+            value_describe(merge->arena, one->proposed, one->current ? "another version" : "present")};
 }
 
 static bool
@@ -87,7 +91,7 @@ may_affect_promotion(const struct merge *merge, const struct mu_cib_entry *entry
 {
     const struct mu_doc_element *resource;
 
-    if (!entry || !merge->has_promotable) {
+    if (!entry || (!merge->has_promotable && !merge->had_promotable)) {
         return false;
     }
     resource = mu_cib_entry_find_resource(merge->proposed, mu_doc_get(entry->element, "rsc"));
@@ -124,23 +128,55 @@ missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *
     return NULL;
 }
 
-/* Returns true if a member of the deleted 'resource' stays, and loses a protection. */
+/* Returns true if a primitive stays, but leaves the group or clone that is in maintenance. */
 static bool
-is_orphaned(const struct merge *merge, const struct mu_cib_entry *entry,
-            const struct mu_doc_element *resource)
+escapes_maintenance(const struct merge *merge, const struct mu_cib_entry *entry)
 {
-    const bool is_maintenance =
-        entry->kind == MU_CIB_ENTRY_OVERRIDE && entry->is_active && entry->holder == resource;
+    const struct mu_doc_element *holder = mu_cib_entry_find_holder(merge->proposed, entry->holder);
 
-    if (!is_maintenance && entry->kind != MU_CIB_ENTRY_RECORD) {
-        return false;
-    }
-    for (const struct mu_doc_element *one = resource; one; one = mu_doc_walk(one, resource)) {
-        if (mu_doc_is(one, "primitive") && mu_cib_entry_find_holder(merge->proposed, one)) {
+    for (const struct mu_doc_element *one = entry->holder; one;
+         one = mu_doc_walk(one, entry->holder)) {
+        const struct mu_doc_element *member =
+            mu_doc_is(one, "primitive") ? mu_cib_entry_find_holder(merge->proposed, one) : NULL;
+        const struct mu_doc_element *above = member;
+
+        while (above && above != holder) {
+            above = mu_doc_parent(above);
+        }
+        if (member && !above) {
             return true;
         }
     }
     return false;
+}
+
+/* Agents name their records after the primitive, and find none after it has been renamed. */
+static void
+renamed_find(struct merge *merge)
+{
+    for (size_t i = 0; i < merge->current->holders.count; i++) {
+        const struct mu_doc_element *one = merge->current->holders.items[i];
+        const struct mu_doc_element *parent = mu_doc_parent(one);
+
+        if (mu_doc_is(one, "primitive") && mu_doc_get(one, "id") &&
+            !mu_cib_entry_find_holder(merge->proposed, one) &&
+            contains_promotable(mu_cib_entry_find_holder(merge->proposed, parent))) {
+            *mu_vec_add(merge->arena, &merge->renamed) = mu_doc_get(one, "id");
+        }
+    }
+}
+
+static bool
+is_orphaned(const struct merge *merge, const struct mu_cib_entry *entry, bool is_deleted)
+{
+    if (entry->kind == MU_CIB_ENTRY_OVERRIDE) {
+        return entry->is_active && merge->input->scope < MU_PRESERVE_OVERRIDES &&
+               escapes_maintenance(merge, entry);
+    }
+    for (size_t i = 0; i < merge->renamed.count && !is_deleted; i++) {
+        is_deleted = mu_doc_is(entry->element, "nvpair") && strstr(entry->name, merge->renamed.items[i]);
+    }
+    return entry->kind == MU_CIB_ENTRY_RECORD && is_deleted;
 }
 
 /* A leftover such as target-role=Started would defeat what a file declares for the group. */
@@ -162,6 +198,27 @@ is_declared_above(const struct merge *merge, const struct mu_cib_entry *entry)
     return false;
 }
 
+/* Returns false if the value is likely to come from an unchanged or a saved file. */
+static bool
+is_new_declaration(const struct merge *merge, const struct mu_cib_entry *proposed,
+                   const struct mu_writers_row *row)
+{
+    const enum mu_preserve_origin origin = merge->input->origin;
+
+    if (origin == MU_PRESERVE_SWITCH) {
+        return true;
+    }
+    if (!proposed->is_active) {
+        return proposed->kind == MU_CIB_ENTRY_TARGET_ROLE && !row->was_off;
+    }
+    /* Stopping a resource is the usual edit of a saved file. */
+    if (proposed->kind == MU_CIB_ENTRY_TARGET_ROLE ? origin != MU_PRESERVE_BACKUP
+                                                   : origin == MU_PRESERVE_WRITTEN) {
+        return !row->was_declared && mu_doc_is(proposed->element, "nvpair");
+    }
+    return !row->was_on;
+}
+
 static bool
 keeps_override(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
 {
@@ -172,8 +229,7 @@ keeps_override(struct merge *merge, const struct versions *one, const struct mu_
     if (merge->input->scope >= (is_role ? MU_PRESERVE_TARGET_ROLES : MU_PRESERVE_OVERRIDES)) {
         return false;
     }
-    /* No saved file has a value that the entry never had, so that is a new declaration. */
-    if (wants_on ? !row->was_on : is_role && one->proposed && !row->was_off) {
+    if (one->proposed && is_new_declaration(merge, one->proposed, row)) {
         return false;
     }
     if (!is_on && !one->proposed) {
@@ -197,6 +253,15 @@ keeps_unknown(struct merge *merge, const struct versions *one, bool is_new)
     return merge->input->keeps_unknown;
 }
 
+/* A rebuilt cluster has no writers, and a backup names none. */
+static bool
+may_be_saved_record(const struct merge *merge, const struct mu_cib_entry *entry)
+{
+    return mu_cib_entry_has_agent_name(entry) ||
+           (entry->kind == MU_CIB_ENTRY_RECORD && merge->input->origin == MU_PRESERVE_BACKUP &&
+            !merge->had_promotable);
+}
+
 /* Decides about an entry that the operator has not declared. */
 static bool
 keeps(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
@@ -207,14 +272,15 @@ keeps(struct merge *merge, const struct versions *one, const struct mu_writers_r
     const bool is_named =
         merge->input->scope == MU_PRESERVE_NAMED && mu_cib_entry_is_equal(base, one->current);
 
+    if (one->current && !is_named && is_orphaned(merge, one->current, deleted)) {
+        finding_add(merge, MU_PRESERVE_ORPHANED, one);
+    }
     if (deleted) {
-        if (!is_named && is_orphaned(merge, one->current, deleted)) {
-            finding_add(merge, MU_PRESERVE_ORPHANED, one);
-        }
         return false;
     }
-    if (!one->current && missing_resource(one->proposed, merge->proposed, merge->current)) {
-        return !is_named && mu_cib_entry_has_agent_name(one->entry) &&
+    if (!one->current && row->writer != MU_WRITER_AGENT &&
+        missing_resource(one->proposed, merge->proposed, merge->current)) {
+        return !is_named && may_be_saved_record(merge, one->entry) &&
                keeps_unknown(merge, one, true);
     }
     if (mu_cib_entry_is_equal(one->current, one->proposed) ||
@@ -228,7 +294,9 @@ keeps(struct merge *merge, const struct versions *one, const struct mu_writers_r
         return keeps_override(merge, one, row);
     }
     if (row->writer == MU_WRITER_UNKNOWN) {
-        return keeps_unknown(merge, one, !one->current && !merge->had_promotable);
+        return keeps_unknown(merge, one,
+                             !one->current && !merge->had_promotable &&
+                                 !mu_map_find(&merge->rows, row->key));
     }
     finding_add(merge, MU_PRESERVE_KEPT_AGENT, one);
     return true;
@@ -246,7 +314,7 @@ entries_decide(struct merge *merge, const struct mu_cib_entries *side)
         const struct mu_writers_row by_name = {.key = entry->key, .writer = MU_WRITER_UNKNOWN};
 
         if ((!one.proposed || one.proposed == entry) &&
-            (position > 0 || mu_cib_entry_has_agent_name(entry)) &&
+            (position > 0 || may_be_saved_record(merge, entry)) &&
             keeps(merge, &one, position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
             *mu_vec_add(merge->arena, &merge->kept) = one;
             *mu_map_at(&merge->kept_keys, entry->key) = 1;
@@ -276,6 +344,46 @@ entries_copy(const struct merge *merge, struct mu_workspace *workspace)
     }
 }
 
+static enum mu_preserve_origin
+doc_classify(struct mu_arena *arena, const struct mu_doc *doc)
+{
+    const struct mu_cib_entries *entries = mu_cib_entry_list(arena, doc);
+    bool is_switch = entries->list.count > 0;
+    bool has_resource = false;
+    bool has_node = false;
+
+    for (size_t i = 0; i < entries->holders.count; i++) {
+        has_resource |= mu_cib_entry_is_resource(entries->holders.items[i]);
+        has_node |= mu_doc_is(entries->holders.items[i], "node");
+    }
+    for (size_t i = 0; i < entries->list.count; i++) {
+        is_switch &= mu_cib_entry_is_override(entries->list.items[i]);
+    }
+    if (has_resource) {
+        return has_node ? MU_PRESERVE_SAVED : MU_PRESERVE_WRITTEN;
+    }
+    return is_switch ? MU_PRESERVE_SWITCH : MU_PRESERVE_WRITTEN;
+}
+
+enum mu_preserve_origin
+mu_preserve_classify(struct mu_arena *arena, struct mu_span text)
+{
+    const struct mu_crm_options options = {.mode = MU_CRM_UPDATE};
+    enum mu_preserve_origin origin;
+    struct mu_report report;
+    struct mu_doc *doc;
+
+    if (mu_doc_parse(text, &doc, NULL)) {
+        doc = mu_doc_new("configuration");
+        mu_report_init(&report, arena);
+        /* A text that refers to other objects leaves the document empty. */
+        (void)!mu_crm_apply(doc, text, &options, &report);
+    }
+    origin = doc_classify(arena, doc);
+    mu_doc_free(doc);
+    return origin;
+}
+
 mu_preserve_findings
 mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve)
 {
@@ -296,6 +404,7 @@ mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve)
         merge.had_promotable = contains_promotable(merge.current->configuration);
         merge.has_promotable = contains_promotable(merge.proposed->configuration);
         mu_map_init(&merge.kept_keys, arena);
+        renamed_find(&merge);
         entries_decide(&merge, merge.proposed);
         entries_decide(&merge, merge.current);
         if (merge.kept.count > 0 || merge.writers.count > 0) {

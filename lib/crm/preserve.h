@@ -18,12 +18,21 @@ enum mu_preserve_scope {
     MU_PRESERVE_NAMED, /* Every entry that is still as in the base: commands have named it. */
 };
 
+/* What the values of overrides and agents in the proposal can be. */
+enum mu_preserve_origin {
+    MU_PRESERVE_SAVED,   /* It has nodes and resources, so it can be a copy of an earlier state. */
+    MU_PRESERVE_BACKUP,  /* It is such a copy. */
+    MU_PRESERVE_WRITTEN, /* An operator wrote it. */
+    MU_PRESERVE_SWITCH,  /* It has nothing but overrides, so it stands for a command. */
+};
+
 struct mu_preserve {
     struct mu_doc *proposed; /* Changed in place. */
     const struct mu_doc *current;
     const struct mu_doc *base; /* The configuration that the proposal was made from; or null. */
     struct mu_writers writers; /* Those of 'current'. */
     enum mu_preserve_scope scope;
+    enum mu_preserve_origin origin;
     bool keeps_unknown; /* Preserve the entries that would be reported as unknown or imported. */
 };
 
@@ -32,7 +41,7 @@ enum mu_preserve_outcome {
     MU_PRESERVE_KEPT_OVERRIDE, /* An override stays on, or stays off. */
     MU_PRESERVE_UNKNOWN,       /* An entry changes that can affect a promotion; writer unknown. */
     MU_PRESERVE_IMPORTED,      /* The first promotable clone comes with an agent's saved value. */
-    MU_PRESERVE_ORPHANED,      /* An entry is lost with its group or clone, whose members stay. */
+    MU_PRESERVE_ORPHANED,      /* A maintenance or an agent's value no longer covers a resource. */
 };
 
 struct mu_preserve_finding {
@@ -43,6 +52,9 @@ struct mu_preserve_finding {
 };
 
 typedef MU_VEC(struct mu_preserve_finding) mu_preserve_findings;
+
+/* Returns the origin of 'text', which is XML or in the crm syntax. */
+enum mu_preserve_origin mu_preserve_classify(struct mu_arena *arena, struct mu_span text);
 
 /* Changes 'preserve->proposed', and returns what the operator should know, on 'arena'. */
 mu_preserve_findings mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve);

@@ -193,7 +193,8 @@ static bool
 is_holder(const struct mu_doc_element *element)
 {
     return mu_cib_entry_is_resource(element) || mu_doc_is(element, "node") ||
-           mu_doc_is(element, "crm_config") || mu_doc_is(element, "constraints");
+           mu_doc_is(element, "crm_config") || mu_doc_is(element, "constraints") ||
+           mu_doc_is(element, "rsc_defaults");
 }
 
 struct mu_cib_entries *
@@ -305,7 +306,7 @@ mu_cib_entry_is_equal(const struct mu_cib_entry *a, const struct mu_cib_entry *b
 
 /* Adds 'element' to 'digest', unless nothing of it remains. The parser limits the depth. */
 static void
-// NOLINTNEXTLINE(misc-no-recursion)
+/* NOLINTNEXTLINE(misc-no-recursion) */
 rest_add(const struct mu_doc_element *element, const struct mu_map *skipped, bool counts_nodes,
          struct mu_digest *digest)
 {

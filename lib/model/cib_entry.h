@@ -5,7 +5,7 @@
 /* Lists the entries of a configuration: the smallest parts that can have a writer of their own.
  *
  * An entry is a constraint, the set of a time-limited override, or a name-value pair of the
- * cluster, a node or a resource in a set without rules.
+ * cluster, a node, a resource or the resource defaults, in a set without rules.
  *
  * Invariant: the key of an entry depends on no XML id that the crm syntax omits. Keys and kinds
  * reach the replicated state, so a change of either needs a feature level. */

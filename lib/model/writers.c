@@ -34,12 +34,14 @@ mu_writers_assume(const struct mu_cib_entries *entries)
 
     for (size_t i = 0; i < entries->list.count; i++) {
         const struct mu_cib_entry *entry = entries->list.items[i];
+        const bool is_override = mu_cib_entry_is_override(entry);
 
-        if (entry->is_active || may_be_agents(entry)) {
+        /* A node has standby=off only after a standby. */
+        if (is_override || may_be_agents(entry)) {
             writers.rows[writers.count++] = (struct mu_writers_row){
                 .key = entry->key,
-                .writer = entry->is_active ? MU_WRITER_OVERRIDE : MU_WRITER_UNKNOWN,
-                .was_on = entry->is_active};
+                .writer = is_override ? MU_WRITER_OVERRIDE : MU_WRITER_UNKNOWN,
+                .was_on = entry->is_active || (is_override && mu_doc_is(entry->holder, "node"))};
         }
     }
     return writers;
@@ -96,19 +98,26 @@ entry_classify(const struct change *change, const struct mu_cib_entry *entry,
         const bool is_initial_role = entry->kind == MU_CIB_ENTRY_TARGET_ROLE &&
                                      !mu_cib_entry_find_holder(change->before, entry->holder);
 
-        return change->source == MU_SOURCE_FILE || is_initial_role ? MU_WRITER_OPERATOR
-                                                                   : MU_WRITER_OVERRIDE;
+        if (change->source == MU_SOURCE_FILE || is_initial_role) {
+            return MU_WRITER_OPERATOR;
+        }
+        return change->source == MU_SOURCE_ROLLBACK ? former : MU_WRITER_OVERRIDE;
     }
     if (change->writer == MU_WRITER_AGENT) {
         return MU_WRITER_AGENT;
     }
+    if (!may_be_agents(entry)) {
+        return MU_WRITER_OPERATOR;
+    }
     /* An agent still relies on a value that an operator has corrected. */
-    if (may_be_agents(entry) &&
-        (former == MU_WRITER_AGENT ||
-         (change->source != MU_SOURCE_COMMAND && change->source != MU_SOURCE_FILE))) {
+    if (former == MU_WRITER_AGENT) {
         return MU_WRITER_UNKNOWN;
     }
-    return MU_WRITER_OPERATOR;
+    if (change->source == MU_SOURCE_COMMAND || change->source == MU_SOURCE_ROLLBACK ||
+        (change->source == MU_SOURCE_FILE && !mu_cib_entry_find(change->before, entry->key))) {
+        return entry->kind == MU_CIB_ENTRY_RECORD ? former : MU_WRITER_OPERATOR;
+    }
+    return change->source == MU_SOURCE_FILE ? MU_WRITER_OPERATOR : MU_WRITER_UNKNOWN;
 }
 
 static void
@@ -167,6 +176,7 @@ mu_writers_record(struct mu_writers *writers, const struct mu_cib_entries *befor
         if (position > 0) {
             row = old.rows[position - 1];
         }
+        row.was_declared |= position == 0 && one->before && one->before->is_active;
         row.writer = entry_classify(&change, one->entry, row.writer);
         row.is_deleted = !one->after;
         row_note_value(&row, one->before);
@@ -219,7 +229,8 @@ mu_writers_parse(const char *name)
 const char *
 mu_writers_source_name(enum mu_change_source source)
 {
-    static const char *const names[] = {"external", "command", "file", "backup", "agent", "cluster"};
+    static const char *const names[] = {"external", "command", "file", "backup",
+                                        "agent", "rollback", "terminal", "cluster"};
 
     return names[source];
 }

@@ -27,9 +27,11 @@ enum mu_writer_kind {
 enum mu_change_source {
     MU_SOURCE_EXTERNAL, /* Pacemaker's commands and other programs: an operator or a hook. */
     MU_SOURCE_COMMAND,  /* A muster command that names what it changes. */
-    MU_SOURCE_FILE,     /* A file or an earlier revision. */
+    MU_SOURCE_FILE,     /* A file. */
     MU_SOURCE_BACKUP,   /* "muster cluster restore". */
     MU_SOURCE_AGENT,    /* Any command within an operation of a resource. */
+    MU_SOURCE_ROLLBACK, /* An earlier revision. */
+    MU_SOURCE_TERMINAL, /* Pacemaker's commands on a terminal, or a replacement: no hook. */
     MU_SOURCE_CLUSTER,  /* musterd; no client can report it. */
 };
 
@@ -39,6 +41,7 @@ struct mu_writers_row {
     bool is_deleted;
     bool was_on;  /* The override has been on, so a saved file can contain that value. */
     bool was_off; /* The same for a value that turns the override off. */
+    bool was_declared; /* A file had turned the override on before a command changed it. */
 };
 
 struct mu_writers {

@@ -347,8 +347,11 @@ mu_storage_compare(struct mu_core *core)
         !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
         return;
     }
+    /* The log drops old revisions of agents, so their absence is no conflict. */
     core->storage.record.is_superseded =
         (record.revisions.count > 0 &&
+         (own != theirs || record.index + MU_REVISION_AGENTS_MAX > core->state.config_index ||
+          record.revisions.items[record.revisions.count - 1].author.writer != MU_WRITER_AGENT) &&
          mu_conflict_check(core, record.xml,
                            &record.revisions.items[record.revisions.count - 1])) ||
         own != theirs;

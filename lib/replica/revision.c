@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/phrase.h"
 #include "base/text.h"
+#include "model/names.h"
 #include "replica/state.h"
 #include "wire/delta.h"
 
@@ -193,6 +194,7 @@ visit_row(struct mu_archive *archive, struct mu_writers_row *row)
     mu_archive_bool(archive, &row->is_deleted);
     mu_archive_bool(archive, &row->was_on);
     mu_archive_bool(archive, &row->was_off);
+    mu_archive_bool(archive, &row->was_declared);
 }
 
 void
@@ -231,6 +233,15 @@ mu_revision_downgrade(struct mu_revisions *log)
         log->items[i].index = log->items[log->count - 1].index - (log->count - 1 - i);
         log->items[i].author.writer = MU_WRITER_UNKNOWN;
     }
+}
+
+enum mu_writer_kind
+mu_revision_writer(const struct mu_revision_author *author)
+{
+    return author->writer == MU_WRITER_UNKNOWN &&
+                   mu_names_is_among(author->program, "crm_attribute crm_master")
+               ? MU_WRITER_AGENT
+               : author->writer;
 }
 
 bool
@@ -315,7 +326,8 @@ find_number(const struct mu_state *state, const char *text)
     }
     if (epoch < 0 && !has_admin) {
         for (uint32_t i = log->count; i > 1; i--) {
-            if (mu_writers_is_operator(log->items[i - 1].author.writer) && ++epoch == 0) {
+            if (mu_writers_is_operator(mu_revision_writer(&log->items[i - 1].author)) &&
+                ++epoch == 0) {
                 return &log->items[i - 2];
             }
         }

@@ -96,6 +96,9 @@ void mu_revision_visit_writers(struct mu_archive *archive, struct mu_revisions *
 /* Converts 'log' to the form of release 0.3: no writers, no gaps and no additional entries. */
 void mu_revision_downgrade(struct mu_revisions *log);
 
+/* Returns the recorded writer, or else the one that the program suggests. */
+enum mu_writer_kind mu_revision_writer(const struct mu_revision_author *author);
+
 /* Returns true if musterd itself made the change. */
 bool mu_revision_is_by_cluster(const struct mu_revision_author *author);
 

@@ -35,7 +35,7 @@ revision_build(const struct mu_state *state, const struct mu_revision *revision)
                      mu_revision_message(&arena, author), "objects",
                      (json_int_t)author->objects_count, "kept",
                      mu_revision_has_content(state, revision) ? 1 : 0, "writer",
-                     mu_writers_name(author->writer));
+                     mu_writers_name(mu_revision_writer(author)));
     mu_arena_done(&arena);
     return json;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/writers.h"
 
-#define ROW_FORMAT "[I, i, b, b]"
+#define ROW_FORMAT "[I, i, b, b, b]"
 
 json_t *
 mu_show_writers(const struct mu_state *state)
@@ -13,7 +13,8 @@ mu_show_writers(const struct mu_state *state)
         const struct mu_writers_row *row = &writers.rows[i];
 
         (void)json_array_append_new(rows, json_pack(ROW_FORMAT, (json_int_t)row->key,
-                                                    (int)row->writer, row->was_on, row->was_off));
+                                                    (int)row->writer, row->was_on, row->was_off,
+                                                    row->was_declared));
     }
     return json_pack("{s:o}", "writers", rows);
 }
@@ -31,15 +32,18 @@ mu_show_writers_read(const json_t *response, struct mu_arena *arena)
         int writer;
         int was_on;
         int was_off;
+        int was_declared;
 
-        if (json_unpack(json_array_get(rows, i), ROW_FORMAT, &key, &writer, &was_on, &was_off)) {
+        if (json_unpack(json_array_get(rows, i), ROW_FORMAT, &key, &writer, &was_on, &was_off,
+                        &was_declared)) {
             return (struct mu_writers){0};
         }
         writers.rows[writers.count++] =
             (struct mu_writers_row){.key = (uint64_t)key,
                                     .writer = (enum mu_writer_kind)writer,
                                     .was_on = was_on,
-                                    .was_off = was_off};
+                                    .was_off = was_off,
+                                    .was_declared = was_declared};
     }
     return writers;
 }

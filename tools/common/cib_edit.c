@@ -2,8 +2,10 @@
 #include "tools/common/cib_edit.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/digest.h"
 #include "base/limits.h"
@@ -478,6 +480,9 @@ commit_draft(struct mu_cib_edit *edit)
                               span_of(edit->before, edit->before_size),
                               edit->base);
     }
+    if (!code && edit->is_whole) {
+        code = mu_draft_mark_whole(tool, tool->draft);
+    }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_file(edit->doc, &text);
     return code ? code
@@ -495,6 +500,10 @@ commit_file(struct mu_cib_edit *edit)
     int64_t count;
     int error;
 
+    if (edit->is_whole && tool->shadow &&
+        mu_draft_mark_whole(tool, dirname(mu_arena_strdup(&tool->arena, tool->file)))) {
+        return MU_TOOL_FAILED;
+    }
     /* As a cluster would: each change is a new epoch. */
     if (epoch && mu_text_parse_int64(epoch, &count) == 0) {
         struct mu_doc_element *cib = mu_doc_edit(edit->doc, root);
@@ -569,7 +578,10 @@ source_of(const struct mu_cib_edit *edit)
     if (getenv("OCF_RESOURCE_INSTANCE")) {
         return MU_SOURCE_AGENT;
     }
-    return edit->tool->is_peer ? MU_SOURCE_EXTERNAL : MU_SOURCE_COMMAND;
+    if (!edit->tool->is_peer) {
+        return MU_SOURCE_COMMAND;
+    }
+    return edit->is_whole || isatty(STDIN_FILENO) ? MU_SOURCE_TERMINAL : MU_SOURCE_EXTERNAL;
 }
 
 static bool

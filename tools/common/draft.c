@@ -54,6 +54,7 @@ mu_draft_read(struct mu_tool *tool, const char *folder,
         code = read_one(tool, path_of(tool, folder, "base"), &ret_draft->base,
                         &base_size);
     }
+    ret_draft->is_whole = access(path_of(tool, folder, "whole"), F_OK) == 0;
     if (!code && base_size == 0) {
         ret_draft->base = NULL;
     }
@@ -78,6 +79,7 @@ mu_draft_begin(struct mu_tool *tool, const char *folder, struct mu_span before,
     if (mkdir(folder, 0700) && errno != EEXIST) {
         return mu_error_file(tool, "create directory", folder, -errno);
     }
+    (void)unlink(path_of(tool, folder, "whole"));
     code =
         write_one(tool, path_of(tool, folder, "base"),
                   (struct mu_span){(const unsigned char *)name, strlen(name)});
@@ -94,6 +96,13 @@ mu_draft_write(struct mu_tool *tool, const char *folder, struct mu_span now)
     return write_one(tool, mu_draft_path(tool, folder), now);
 }
 
+int
+mu_draft_mark_whole(struct mu_tool *tool, const char *folder)
+{
+    return write_one(tool, path_of(tool, folder, "whole"),
+                     (struct mu_span){(const unsigned char *)"", 0});
+}
+
 void
 mu_draft_drop(struct mu_tool *tool, const char *folder)
 {
@@ -102,5 +111,6 @@ mu_draft_drop(struct mu_tool *tool, const char *folder)
     (void)unlink(mu_draft_path(tool, folder));
     (void)unlink(path_of(tool, folder, "before.xml"));
     (void)unlink(path_of(tool, folder, "base"));
+    (void)unlink(path_of(tool, folder, "whole"));
     (void)rmdir(folder);
 }

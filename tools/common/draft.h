@@ -24,6 +24,7 @@ struct mu_draft {
     const char *before;
     size_t before_size;
     const char *base; /* Null when it began with a file. */
+    bool is_whole;    /* See mu_draft_mark_whole(). */
 };
 
 /* Returns the path of the configuration in the draft 'folder'. */
@@ -44,6 +45,10 @@ MU_NODISCARD int mu_draft_begin(struct mu_tool *tool, const char *folder,
 /* Writes what the configuration is now. Returns an exit code. */
 MU_NODISCARD int mu_draft_write(struct mu_tool *tool, const char *folder,
                                 struct mu_span now);
+
+/* Records that the configuration was erased or replaced, so that the draft lacks entries
+ * that no command has named. Returns an exit code. */
+MU_NODISCARD int mu_draft_mark_whole(struct mu_tool *tool, const char *folder);
 
 /* Forgets the draft; the folder stays if it holds anything else. */
 void mu_draft_drop(struct mu_tool *tool, const char *folder);

@@ -159,6 +159,7 @@ change_typed(struct mu_cib_edit *edit, void *context)
     int code = mu_muster_configure_apply(edit, typed->thing, typed->text,
                                          strlen(typed->text), &options);
 
+    edit->is_whole = strcmp(typed->keyword, "erase") == 0;
     code = code ? code : verify_typed(edit, typed);
     return code ? code : mu_muster_delete_guard(edit);
 }
@@ -524,7 +525,10 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
     if (!code && strcmp(mode, "push") == 0 && (is_apply || edit->base)) {
         mu_cib_edit_keep_nodes(edit);
     }
-    code = code ? code : mu_declare_limit(edit, NULL, MU_PRESERVE_DECLARATIONS);
+    if (!code) {
+        code = mu_declare_limit_file(edit, (struct mu_span){(const unsigned char *)text, size},
+                                     strcmp(mode, "update") != 0);
+    }
     if (!code) {
         mu_muster_configure_warn(edit);
         warn_of_loss(edit, thing);

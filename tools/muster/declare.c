@@ -9,9 +9,10 @@
 enum { KEPT_LINES_MAX = 12 };
 
 static bool
-has_writers(const struct mu_tool *tool)
+is_limited(const struct mu_tool *tool)
 {
-    return !tool->file || (tool->shadow && !tool->live);
+    return (!tool->file || (tool->shadow && !tool->live)) &&
+           !mu_arguments_has(tool, "--replace-all");
 }
 
 /* The commit is refused if the configuration has changed since 'edit' was opened, so the table
@@ -42,29 +43,29 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
     switch (one->outcome) {
     case MU_PRESERVE_KEPT_AGENT:
         mu_tool_warn(tool,
-                     "%s stays %s instead of %s, because an agent or a hook wrote it; to change "
-                     "it, use a command that names it (see WRITERS in muster-configure(8))",
+                     "%s is not changed (now: %s; requested: %s), because an agent or a hook "
+                     "maintains it; to change it, see WRITERS in muster-configure(8)",
                      one->entry, current, proposed);
         break;
     case MU_PRESERVE_KEPT_OVERRIDE:
         mu_tool_warn(tool,
-                     "%s stays %s instead of %s, because a command set or ended this override; "
-                     "to change it, use --replace-overrides",
+                     "%s is not changed (now: %s; requested: %s), because it is an override; "
+                     "change it with a resource, node or maintenance command, or use "
+                     "--replace-overrides",
                      one->entry, current, proposed);
         break;
     case MU_PRESERVE_UNKNOWN:
-        mu_tool_warn(tool, "%s would change from %s to %s, and an agent might have written it",
+        mu_tool_warn(tool, "an agent might have written %s (now: %s; requested: %s)",
                      one->entry, current, proposed);
         break;
     case MU_PRESERVE_IMPORTED:
         mu_tool_warn(tool,
-                     "%s (%s) is a saved value of an agent; if it is out of date, a stale "
+                     "%s (%s) might be a saved value of an agent; if it is out of date, a stale "
                      "replica can be promoted",
                      one->entry, proposed);
         break;
     case MU_PRESERVE_ORPHANED:
-        mu_tool_warn(tool, "%s would be deleted with a group or clone whose members remain",
-                     one->entry);
+        mu_tool_warn(tool, "%s would no longer apply to a resource that it protects", one->entry);
         break;
     }
 }
@@ -74,29 +75,34 @@ static const char *
 findings_print(const struct mu_cib_edit *edit, const mu_preserve_findings *findings, bool is_edit)
 {
     const char *refusal = NULL;
+    bool has_unknown = false;
     size_t omitted = 0;
     size_t kept = 0;
 
     for (size_t i = 0; i < findings->count; i++) {
         const struct mu_preserve_finding *one = &findings->items[i];
         const bool is_agents = one->outcome == MU_PRESERVE_KEPT_AGENT;
+        const bool is_kept = is_agents || one->outcome == MU_PRESERVE_KEPT_OVERRIDE;
 
         if (one->outcome == MU_PRESERVE_ORPHANED) {
-            refusal = "this change would end a maintenance or lift an agent's constraint; nothing "
-                      "was changed; keep the group or clone for now, or use --force";
+            refusal = "this change would end a maintenance or discard the value of an agent; "
+                      "nothing was changed; keep the names and members of those resources, or use "
+                      "--force";
         } else if (one->outcome == MU_PRESERVE_UNKNOWN ||
                    (one->outcome == MU_PRESERVE_IMPORTED && edit->source == MU_SOURCE_BACKUP)) {
             refusal = "this change could promote a stale replica, because it changes values "
                       "whose writer is unknown; nothing was changed; use --keep-unknown to leave "
                       "those values as they are, or --force to change them";
+            has_unknown = true;
         }
-        /* A file is right to omit the values of agents. */
-        if (is_agents && !one->proposed && !is_edit) {
+        /* A file is right to omit overrides and the values of agents. */
+        if (is_kept && !one->proposed && !is_edit) {
             if (++omitted <= KEPT_LINES_MAX) {
-                mu_tool_say(edit->tool, "kept %s, which an agent or a hook wrote", one->entry);
+                mu_tool_say(edit->tool, "kept %s, which %s", one->entry,
+                            is_agents ? "an agent or a hook maintains"
+                                      : "is an override (see --replace-overrides)");
             }
-        } else if ((!is_agents && one->outcome != MU_PRESERVE_KEPT_OVERRIDE) ||
-                   ++kept <= KEPT_LINES_MAX) {
+        } else if (!is_kept || ++kept <= KEPT_LINES_MAX) {
             finding_print(edit->tool, one);
         }
     }
@@ -104,57 +110,84 @@ findings_print(const struct mu_cib_edit *edit, const mu_preserve_findings *findi
         mu_tool_warn(edit->tool, "%zu more overrides or values of agents stay unchanged",
                      kept - KEPT_LINES_MAX);
     }
+    if (has_unknown) {
+        mu_diagnostic_annotate(edit->tool, json_pack("{s:b}", "unknown_writer", true));
+    }
     return refusal;
 }
 
+/* Takes the options into 'preserve', and sets the source of the change. */
+static void
+options_read(struct mu_cib_edit *edit, struct mu_preserve *preserve)
+{
+    if (preserve->scope < MU_PRESERVE_OVERRIDES &&
+        mu_arguments_has(edit->tool, "--replace-overrides")) {
+        preserve->scope = MU_PRESERVE_OVERRIDES;
+    }
+    preserve->keeps_unknown = mu_arguments_has(edit->tool, "--keep-unknown");
+    if (preserve->origin == MU_PRESERVE_BACKUP) {
+        edit->source = MU_SOURCE_BACKUP;
+    } else if (preserve->scope < MU_PRESERVE_OVERRIDES && preserve->origin != MU_PRESERVE_SWITCH) {
+        edit->source = MU_SOURCE_FILE;
+    }
+}
+
 static int
-preserve_run(const struct mu_cib_edit *edit, struct mu_preserve *preserve, bool is_forced)
+preserve_run(struct mu_cib_edit *edit, struct mu_preserve *preserve, bool is_forced)
 {
     struct mu_tool *tool = edit->tool;
     mu_preserve_findings findings;
     const char *refusal;
-    int code = writers_fetch(edit, &preserve->writers);
-
-    if (code) {
-        return code;
-    }
-    preserve->keeps_unknown = mu_arguments_has(tool, "--keep-unknown");
-    findings = mu_preserve_run(&tool->arena, preserve);
-    refusal = findings_print(edit, &findings, preserve->scope >= MU_PRESERVE_OVERRIDES);
-    return refusal && !is_forced ? mu_diagnostic_refuse(tool, refusal, true) : MU_TOOL_OK;
-}
-
-int
-mu_declare_limit(struct mu_cib_edit *edit, const struct mu_doc *base, enum mu_preserve_scope scope)
-{
-    struct mu_tool *tool = edit->tool;
-    const enum mu_cib_edit_restore restore = mu_cib_edit_restore_mode();
-    struct mu_preserve preserve = {
-        .proposed = edit->doc,
-        .base = base,
-        .scope = mu_arguments_has(tool, "--replace-overrides") ? MU_PRESERVE_OVERRIDES : scope};
-    struct mu_errbuf err = {0};
-    struct mu_doc *current;
     int code;
 
-    if (restore != MU_CIB_EDIT_NO_RESTORE) {
-        edit->source = MU_SOURCE_BACKUP;
-    } else {
-        edit->source = preserve.scope < MU_PRESERVE_OVERRIDES ? MU_SOURCE_FILE : MU_SOURCE_COMMAND;
-    }
-    if (!has_writers(tool) || mu_arguments_has(tool, "--replace-all")) {
-        return mu_arguments_has(tool, "--keep-unknown")
+    options_read(edit, preserve);
+    if (!is_limited(tool)) {
+        return preserve->keeps_unknown
                    ? mu_tool_usage(tool, "option \"--keep-unknown\" cannot be used with "
                                          "--replace-all or a CIB file; omit it")
                    : MU_TOOL_OK;
     }
-    if (mu_doc_parse(mu_cib_edit_before(edit), &current, &err)) {
-        return mu_tool_fail_errbuf(tool, "the current configuration", &err);
+    code = writers_fetch(edit, &preserve->writers);
+    if (code) {
+        return code;
     }
+    findings = mu_preserve_run(&tool->arena, preserve);
+    refusal = findings_print(edit, &findings, preserve->base != NULL);
+    return refusal && !is_forced ? mu_diagnostic_refuse(tool, refusal, true) : MU_TOOL_OK;
+}
+
+int
+mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve preserve)
+{
+    struct mu_errbuf err = {0};
+    struct mu_doc *current = NULL;
+    int code;
+
+    if (is_limited(edit->tool) && mu_doc_parse(mu_cib_edit_before(edit), &current, &err)) {
+        return mu_tool_fail_errbuf(edit->tool, "the current configuration", &err);
+    }
+    preserve.proposed = edit->doc;
     preserve.current = current;
-    code = preserve_run(edit, &preserve, tool->is_forced && restore != MU_CIB_EDIT_RESTORE);
+    code = preserve_run(edit, &preserve,
+                        edit->tool->is_forced && mu_cib_edit_restore_mode() != MU_CIB_EDIT_RESTORE);
     mu_doc_free(current);
     return code;
+}
+
+int
+mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_preserve preserve = {.scope = MU_PRESERVE_DECLARATIONS};
+
+    if (mu_cib_edit_restore_mode() != MU_CIB_EDIT_NO_RESTORE) {
+        preserve.origin = MU_PRESERVE_BACKUP;
+    } else if (is_limited(tool)) {
+        preserve.origin = mu_preserve_classify(&tool->arena, text);
+    }
+    /* With either option, a later commit must not keep what the file was to replace. */
+    edit->is_whole = is_whole && is_limited(tool) && !mu_arguments_has(tool, "--replace-overrides");
+    return mu_declare_limit(edit, preserve);
 }
 
 int
@@ -162,14 +195,15 @@ mu_declare_rebase(struct mu_cib_edit *edit, struct mu_doc *before, struct mu_doc
                   bool is_forced)
 {
     struct mu_preserve preserve = {
-        .proposed = after, .current = edit->doc, .base = before, .scope = MU_PRESERVE_NAMED};
-    int code;
+        .proposed = after,
+        .current = edit->doc,
+        .base = before,
+        .scope = edit->is_whole ? MU_PRESERVE_DECLARATIONS : MU_PRESERVE_NAMED};
+    int code = preserve_run(edit, &preserve, is_forced);
 
-    if (!has_writers(edit->tool)) {
-        return MU_TOOL_OK;
+    if (!code && is_limited(edit->tool)) {
+        preserve.proposed = before;
+        (void)mu_preserve_run(&edit->tool->arena, &preserve);
     }
-    code = preserve_run(edit, &preserve, is_forced);
-    preserve.proposed = before;
-    (void)mu_preserve_run(&edit->tool->arena, &preserve);
     return code;
 }

@@ -10,13 +10,16 @@
 #include "crm/preserve.h"
 #include "tools/common/cib_edit.h"
 
-/* Call it after 'edit->doc' has been replaced. For 'base' and 'scope', see struct mu_preserve.
- * Returns an exit code. */
-MU_NODISCARD int mu_declare_limit(struct mu_cib_edit *edit, const struct mu_doc *base,
-                                  enum mu_preserve_scope scope);
+/* Call it after 'edit->doc' has been replaced. Of 'preserve', set only 'base', 'scope' and
+ * 'origin'. Returns an exit code. */
+MU_NODISCARD int mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve preserve);
+
+/* The same after the file 'text' has been loaded; 'is_whole' if it deletes what it omits. */
+MU_NODISCARD int mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_whole);
 
 /* Brings the overrides and agents' values in both versions of a draft up to date with
- * 'edit->doc', so that a merge neither reverts them nor finds a conflict. Returns an exit code. */
+ * 'edit->doc', so that a merge neither reverts them nor finds a conflict. If 'edit->is_whole',
+ * the draft counts as a file. Returns an exit code. */
 MU_NODISCARD int mu_declare_rebase(struct mu_cib_edit *edit, struct mu_doc *before,
                                    struct mu_doc *after, bool is_forced);
 

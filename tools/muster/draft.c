@@ -105,6 +105,7 @@ change(struct mu_cib_edit *edit, void *context)
         code = mu_tool_fail(tool, "cannot read the uncommitted changes; run "
                                   "\"refresh\" to discard them");
     } else {
+        edit->is_whole = merge->draft->is_whole;
         code = mu_declare_rebase(edit, before, after, merge->is_forced);
     }
     if (!code) {

@@ -159,7 +159,10 @@ change(struct mu_cib_edit *edit, void *context)
                            editing->size, "update")
             : mu_muster_configure_apply(edit, "the edited configuration",
                                         editing->text, editing->size, &options);
-    code = code ? code : mu_declare_limit(edit, base, MU_PRESERVE_OVERRIDES);
+    if (!code) {
+        code = mu_declare_limit(edit,
+                                (struct mu_preserve){.base = base, .scope = MU_PRESERVE_OVERRIDES});
+    }
     mu_doc_free(base);
     if (!code) {
         mu_muster_configure_warn(edit);

@@ -28,7 +28,6 @@ struct told {
 struct undone {
     const char *newest; /* The revision of the last one; null if there is none. */
     enum mu_preserve_scope scope;
-    bool has_declaration;
 };
 
 static enum mu_writer_kind
@@ -231,6 +230,7 @@ static int
 undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_undone)
 {
     json_t *answer = NULL;
+    bool has_declaration = false;
     size_t count = 0;
     const json_t *one;
     size_t i;
@@ -245,14 +245,14 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
             break;
         }
         if (mu_writers_is_operator(writer_of(one))) {
-            ret_undone->has_declaration |= writer_of(one) != MU_WRITER_OVERRIDE;
+            has_declaration |= writer_of(one) != MU_WRITER_OVERRIDE;
             if (count++ == 0) {
                 ret_undone->newest = mu_arena_strdup(&tool->arena, name);
             }
         }
     }
     json_decref(answer);
-    ret_undone->scope = (ret_undone->has_declaration && count > 1) || is_from_conflict(target->json)
+    ret_undone->scope = (has_declaration && count > 1) || is_from_conflict(target->json)
                             ? MU_PRESERVE_TARGET_ROLES
                             : MU_PRESERVE_OVERRIDES;
     return code;
@@ -270,8 +270,13 @@ restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
     if (!code && undone->newest && mu_doc_parse(newest.xml, &base, &err) < 0) {
         code = mu_tool_fail_errbuf(edit->tool, newest.name, &err);
     }
-    code = code ? code : mu_declare_limit(edit, base, undone->scope);
-    edit->source = undone->has_declaration ? MU_SOURCE_FILE : MU_SOURCE_COMMAND;
+    if (!code && undone->newest) {
+        mu_tool_say(edit->tool, "the last change by an operator is %s", title(edit->tool, &newest));
+    }
+    if (!code) {
+        code = mu_declare_limit(edit, (struct mu_preserve){.base = base, .scope = undone->scope});
+    }
+    edit->source = MU_SOURCE_ROLLBACK;
     mu_doc_free(base);
     json_decref(newest.json);
     return code;

@@ -150,6 +150,7 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
                        ? MU_CIB_EDIT_MINOR
                        : touched_of(request->touched);
     edit.is_replacement = is_patch || request->kind == MU_CIB_REQUEST_REPLACE;
+    edit.is_whole = !is_patch && request->kind == MU_CIB_REQUEST_REPLACE;
     outcome = error ? mu_pcmk_xml_refusal(error)
                     : mu_pcmk_xml_outcome(mu_cib_file_commit(&edit));
     /* Pacemaker names the element only to a user without any permission. */

@@ -333,7 +333,7 @@ finish(struct mu_tool *tool, struct restore *restore)
                          "yet: %s.\n"
                          "Run this command on the other nodes. If a node is "
                          "permanently lost, run this command again on this "
-                         "node with --force.\n",
+                         "node with --force --keep-unknown.\n",
                          missing);
         return MU_TOOL_OK;
     }
@@ -341,8 +341,8 @@ finish(struct mu_tool *tool, struct restore *restore)
         return mu_tool_fail(tool,
                             "cannot load the configuration while nodes are "
                             "offline: %s; restore or start those nodes, or use "
-                            "--force, after which the cluster might fence the "
-                            "offline nodes",
+                            "--force --keep-unknown, after which the cluster might "
+                            "fence the offline nodes",
                             missing);
     }
     return configuration_load(tool, restore);

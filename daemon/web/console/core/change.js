@@ -62,7 +62,7 @@ class Change {
     this.enter("planning");
     try {
       const request = typeof this.request === "function" ? await this.request() : this.request;
-      this.action = {...request, ...this.isForced && {force: true}};
+      this.action = {...request, ...this.isForced && {force: true}, ...this.keepsUnknown && {keep: true}};
       const preview = await run({...this.action, preview: true});
       const answer = preview.answer ?? {};
       const flaw = isStrict && answer.diagnostics?.find(one => one.severity === "error");
@@ -132,6 +132,10 @@ class Change {
     const {refusals} = this.preview.answer;
     return [
       refusals.map(one => el("p", null, sentence(one.text))),
+      this.preview.answer.unknown_writer && el("div", {class: "row"}, button("Keep those values", () => {
+        this.keepsUnknown = true;
+        this.plan();
+      }), el("span", {class: "dim"}, "Previews the change with --keep-unknown.")),
       refusals.every(one => one.forcible) && el("div", {class: "row"}, button("Override", () => {
         this.isForced = true;
         this.plan();
