@@ -215,10 +215,11 @@ probed(struct mu_arena *arena, const struct mu_status *before,
 }
 
 /* A request can release actions that were waiting. Returns 'after' without the operations
- * that began in that way, so that they are planned as effects of the request. */
+ * that began in that way, so that they are planned as effects of the request. A fencing is also
+ * added to 'text': no plan has it for an offline node, or in maintenance. */
 static const struct mu_snapshot *
 without_new_flights(struct mu_arena *arena, const struct mu_status *before,
-                    const struct mu_snapshot *after)
+                    const struct mu_snapshot *after, struct mu_text_buffer *text)
 {
     struct mu_snapshot *snapshot = mu_arena_copy(arena, after, sizeof(*after));
     struct mu_status *status = mu_arena_copy(arena, after->status, sizeof(*status));
@@ -227,13 +228,16 @@ without_new_flights(struct mu_arena *arena, const struct mu_status *before,
     status->flights_count = 0;
     for (uint32_t i = 0; i < after->status->flights_count; i++) {
         const struct mu_status_flight *one = &after->status->flights[i];
-        bool is_kept = !one->op.resource; /* A fencing might be the request itself. */
+        bool is_kept = false;
 
         for (uint32_t k = 0; k < before->flights_count && !is_kept; k++) {
             is_kept = before->flights[k].op_id == one->op_id;
         }
         if (is_kept) {
             status->flights[status->flights_count++] = *one;
+        } else if (!one->op.resource) {
+            mu_text_buffer_add(text, "+ node %s: fencing (%s)\n", status->nodes[one->node].name,
+                               one->op.name);
         }
     }
     snapshot->status = status;
@@ -320,8 +324,8 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
         return mu_tool_fail(tool, "%s", refusal);
     }
     after = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
-    after = without_new_flights(arena, before->status, after);
     mu_text_buffer_init(&text, arena);
+    after = without_new_flights(arena, before->status, after, &text);
     tell(before->status, after->status, &text);
     if (is_cleanup) {
         after = probed(arena, before->status, after);
