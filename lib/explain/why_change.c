@@ -207,6 +207,7 @@ timeout_text(const struct question *question)
          question->op->digest_all && question->op->key.interval_ms > 0;
          i++) {
         trial.timeout_ms = common_s[i] * 1000;
+        trial.extension_ms = 0; /* A configured timeout is digested whole. */
         mu_params_digest(&trial, digest);
         if (strcmp(digest, question->op->digest_all) == 0) {
             return mu_text_make(
