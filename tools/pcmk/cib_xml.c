@@ -150,7 +150,6 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
                        ? MU_CIB_EDIT_MINOR
                        : touched_of(request->touched);
     edit.is_replacement = is_patch || request->kind == MU_CIB_REQUEST_REPLACE;
-    edit.is_whole = !is_patch && request->kind == MU_CIB_REQUEST_REPLACE;
     outcome = error ? mu_pcmk_xml_refusal(error)
                     : mu_pcmk_xml_outcome(mu_cib_file_commit(&edit));
     /* Pacemaker names the element only to a user without any permission. */
@@ -212,6 +211,7 @@ live_change(struct mu_cib_edit *edit, void *context)
     mu_doc_append(root, mu_doc_make_copy(before, after));
     mu_doc_free(edit->doc);
     edit->doc = before;
+    edit->is_whole = live->request->kind == MU_CIB_REQUEST_REPLACE;
     return MU_TOOL_OK;
 }
 
