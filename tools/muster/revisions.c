@@ -270,7 +270,7 @@ restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
     if (!code && undone->newest && mu_doc_parse(newest.xml, &base, &err) < 0) {
         code = mu_tool_fail_errbuf(edit->tool, newest.name, &err);
     }
-    if (!code && undone->newest) {
+    if (!code && undone->newest && !mu_text_equal_or_null(undone->newest, edit->base)) {
         mu_tool_say(edit->tool, "the last change by an operator is %s", title(edit->tool, &newest));
     }
     if (!code) {
