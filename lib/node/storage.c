@@ -654,13 +654,16 @@ promise_persist(struct mu_core *core, struct promise *promise, struct mu_span ke
 static struct mu_span
 kept_encode_tickets(struct mu_core *core)
 {
-    struct mu_state empty = {.removed_index = UINT64_MAX};
-    const struct kept *stored = kept_read(core, &core->scratch);
-    struct kept kept = stored ? *stored : (struct kept){.state = &empty};
+    struct kept *kept = kept_read(core, &core->scratch);
 
-    kept.state->tickets = core->state.tickets;
-    kept.state->tickets_count = core->state.tickets_count;
-    return mu_body_encode(&core->scratch, kept_visit, &kept);
+    if (!kept) {
+        kept = mu_arena_new(&core->scratch, struct kept, 1);
+        kept->state = mu_arena_new(&core->scratch, struct mu_state, 1);
+        kept->state->removed_index = UINT64_MAX;
+    }
+    kept->state->tickets = core->state.tickets;
+    kept->state->tickets_count = core->state.tickets_count;
+    return mu_body_encode(&core->scratch, kept_visit, kept);
 }
 
 /* A record or a step can make this disk the newest, so the tickets go first; see ticket.h.
