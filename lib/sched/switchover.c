@@ -24,7 +24,7 @@ is_required(const struct mu_snapshot *snapshot, uint32_t primitive)
 {
     const struct mu_params_context context = {
         .config = snapshot->config, .resource = primitive, .now_ms = snapshot->now_ms};
-    const char *text = mu_params_meta(&context, MU_OVERRIDE_STOP_FIRST, NULL);
+    const char *text = mu_params_meta(&context, "stop-before-promote", NULL);
     bool is_on;
 
     if (text && mu_text_parse_bool(text, &is_on) == 0) {
