@@ -184,7 +184,7 @@ class Script(InShell):
         self.assertTrue(params["fake="])
         self.assertIn("op", params)
         self.assertEqual(set(self.complete("resource", "move", "g", "")),
-                         {"--for", "--stay", "alpha", "beta"})
+                         {"--for", "--stay", "alpha", "beta", "force"})
         self.assertIn("fake", self.complete("resource", "param", "a", "set",
                                             ""))
         self.assertIn("target-role", self.complete("resource", "meta", "a",
