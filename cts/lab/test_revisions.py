@@ -116,6 +116,22 @@ class Revisions(LabTest):
         self.good("apply", "/tmp/old.crm", "--force", "--no-wait")
         self.assertRegex(self.configuration(), "(?s)copy=good.*fence-peer")
 
+    def test_each_command_obeys_the_options_for_writers(self):
+        revision = self.replicate()
+        self.good("node", "attribute", "node2", "set", "copy", "broken")
+        self.good("resource", "ban", "a", "node3")
+        self.good("cib", "new", "old", "force")
+        self.good("--shadow", "old", "configure", "erase")
+        self.good("--shadow", "old", "--force", "configure", "load", "update", "/tmp/old.crm")
+        for command in (("plan", "/tmp/old.crm"), ("rollback", revision), ("cib", "commit", "old"),
+                        ("configure", "load", "push", "/tmp/old.crm"), ("configure", "filter", "cat /tmp/old.crm")):
+            with self.subTest(command):
+                self.assertIn("copy=good", self.good(*command, "--dry-run"))
+                self.assertNotRegex(self.good(*command, "--dry-run", "--keep-unknown"), "copy=good|- .*fence-peer")
+                self.assertRegex(self.good(*command, "--dry-run", "--replace-all"), "- .*fence-peer")
+                if "filter" not in command:
+                    self.assertIn("- location cli-ban", self.good(*command, "--dry-run", "--replace-overrides"))
+
     def test_each_change_has_an_author_a_reason_and_a_size(self):
         self.define("a")
         self.good("configure", "primitive", "b", DUMMY, "params",

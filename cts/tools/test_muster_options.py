@@ -39,7 +39,10 @@ LAB_ONLY = ("balance --apply", "job list --name", "job list --user",
             "status --at", "status --recording", "why --at", "why --recording", "simulate --at",
             "simulate --recording", "configure show --at", "configure show --recording",
             "cluster ", "drill ", "report ", "apply --no-wait", "node drain --deadline",
-            "resource move --stay", "status --format oneline", "fence check --watchdog")
+            "resource move --stay", "status --format oneline", "fence check --watchdog",
+            "node fence --action")
+# Only a cluster records writers: see cts/lab/test_revisions.py.
+WRITER_OPTIONS = ("--replace-overrides", "--replace-all", "--keep-unknown")
 
 
 def source(path: str) -> str:
@@ -138,6 +141,8 @@ class Options(OnFile):
                 text += source("tools/muster/simulate.c")
             if command in ("status", "why", "simulate", "configure show"):
                 text += source("tools/muster/at.c")
+            if re.search(r"mu_declare_|mu_muster_configure_put|mu_muster_draft_merge|MUSTER_RESTORE", text):
+                text += source("tools/muster/declare.c")
             if command == "drill":
                 text += source("tools/muster/live_drill.c")
             if command == "report":
@@ -173,7 +178,7 @@ class Options(OnFile):
             if option["value"]:
                 words.append(option["value"] if option["name"] == "--format"
                              else VALUES.get(option["value"], "2"))
-            if " ".join([command, *words]).startswith(LAB_ONLY):
+            if " ".join([command, *words]).startswith(LAB_ONLY) or option["name"] in WRITER_OPTIONS:
                 continue
             with self.subTest(command=command, option=option["name"]):
                 self.good("node", "standby" if command == "node online" else "online", "--all")
