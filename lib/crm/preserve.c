@@ -212,8 +212,7 @@ is_new_declaration(const struct merge *merge, const struct mu_cib_entry *propose
         return proposed->kind == MU_CIB_ENTRY_TARGET_ROLE && !row->was_off;
     }
     /* Stopping a resource is the usual edit of a saved file. */
-    if (proposed->kind == MU_CIB_ENTRY_TARGET_ROLE ? origin != MU_PRESERVE_BACKUP
-                                                   : origin == MU_PRESERVE_WRITTEN) {
+    if (proposed->kind == MU_CIB_ENTRY_TARGET_ROLE || origin == MU_PRESERVE_WRITTEN) {
         return !row->was_declared && mu_doc_is(proposed->element, "nvpair");
     }
     return !row->was_on;

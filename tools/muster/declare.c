@@ -182,6 +182,7 @@ mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_who
 
     if (mu_cib_edit_restore_mode() != MU_CIB_EDIT_NO_RESTORE) {
         preserve.origin = MU_PRESERVE_BACKUP;
+        preserve.scope = MU_PRESERVE_TARGET_ROLES;
     } else if (is_limited(tool)) {
         preserve.origin = mu_preserve_classify(&tool->arena, text);
     }
