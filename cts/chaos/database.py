@@ -270,9 +270,6 @@ class Operator:
     def repair(self, is_overdue: bool) -> None:
         """A standby that is overdue has diverged, or the agent has banned it."""
         database = self.database
-        # A monitor that was cancelled can have changed the replication mode without a reload.
-        if is_overdue and not database.find_standbys("sync") and database.query("select pg_reload_conf()"):
-            self.note("reloads", "no standby is synchronous")
         for node in self.lab.nodes:
             is_locked = database.is_locked_out(node)
             if (is_locked or is_overdue and node not in database.find_standbys()) and database.copy(node):

@@ -17,7 +17,7 @@ OWNERS: dict[str, set[str]] = {
     "applied": {"applied"},
     "arming": {"arming"},
     "coordination": {"coordination"},
-    "execution": {"execution", "agents", "param_cache", "fenced", "recurring", "links",
+    "execution": {"execution", "agents", "param_cache", "fenced", "recurring", "links", "overtime",
                   "link_news"},
     "expiry": {"expiry"},
     "fallback": {"fallback"},

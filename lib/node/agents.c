@@ -31,15 +31,23 @@ mu_agents_clear(struct mu_agents *agents)
     agents->arrivals.count = 0;
 }
 
-void
-mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id)
+bool
+mu_agents_is_listed(const mu_agents_op_ids *list, uint64_t op_id)
 {
     for (size_t i = 0; i < list->count; i++) {
         if (list->items[i] == op_id) {
-            return;
+            return true;
         }
     }
-    *mu_vec_add(&core->execution.arena, list) = op_id;
+    return false;
+}
+
+void
+mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id)
+{
+    if (!mu_agents_is_listed(list, op_id)) {
+        *mu_vec_add(&core->execution.arena, list) = op_id;
+    }
 }
 
 const struct mu_pending_op *
@@ -169,6 +177,7 @@ configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_
     mu_params_digest(&params, exec->params_digest);
     exec->again_ms = mu_recurring_again_ms(&params, exec->op.interval_ms, exec->op.interval_ms);
     exec->timeout_ms = params.timeout_ms;
+    exec->limit_ms = params.timeout_ms;
     request->agent_class = resource->agent_class;
     request->provider = resource->provider;
     request->type = resource->type;

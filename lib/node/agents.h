@@ -37,7 +37,9 @@ struct mu_core_exec {
     struct mu_op_buffer op;
     int64_t again_ms; /* A recurring one: the time until the next run. */
     int64_t timeout_ms;
+    int64_t limit_ms; /* The longest timeout that the executor might apply. */
     struct mu_instant began;
+    struct mu_instant extend_due; /* The earliest time of the next EXTEND that it causes; or 0. */
     bool is_probe_for_stop; /* A probe runs in place of this stop, which may follow. */
     bool is_inherited;      /* A former executor might have started it. */
     bool is_masked;         /* It has not been sent the resource's secrets. */
@@ -74,6 +76,7 @@ struct mu_agents {
 struct mu_agents *mu_agents_find(struct mu_core *core, uint32_t node_id);
 /* Discards everything, and keeps the memory. */
 void mu_agents_clear(struct mu_agents *agents);
+bool mu_agents_is_listed(const mu_agents_op_ids *list, uint64_t op_id);
 /* Adds 'op_id' to one of the vectors, unless it is there. */
 void mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id);
 /* Returns a pending operation of 'resource' on the node, or null. */
@@ -96,6 +99,10 @@ void mu_agents_start(struct mu_core *core, struct mu_agents *agents, const struc
 void mu_agents_kill(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id);
 struct mu_op_result mu_agents_make_result(const struct mu_core *core,
                                           const struct mu_exec_result *event);
+
+/* overtime.c: extends the deadlines of pending operations. */
+/* Call this repeatedly while 'cause' delays the result of the operation 'op_id'. */
+void mu_overtime_extend(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id);
 
 /* recurring.c: repeats the recurring operations that the node's history lists. */
 void mu_recurring_consider(struct mu_core *core, struct mu_agents *agents);

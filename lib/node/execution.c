@@ -45,6 +45,18 @@ is_monitor_of(const struct mu_core_exec *exec, const char *resource)
            strcmp(exec->op.resource, resource) == 0;
 }
 
+/* An agent need not repeat what a killed monitor has left half done: pgsql would never reload its
+ * new replication mode. Pacemaker, too, queues a notification behind the monitor. */
+static bool
+is_spared(const struct mu_core *core, const struct mu_core_exec *monitor,
+          const struct mu_pending_op *pending)
+{
+    return pending->task == MU_TASK_NOTIFY &&
+           !mu_instant_is_due(mu_instant_after(yields_at(core, monitor), monitor->limit_ms),
+                              core->now) &&
+           mu_runner_spares_monitor(&core->state, pending->node_id, pending->op.resource);
+}
+
 /* Tells whether an operation may begin now. A monitor of its instance that is
  * running may be setting the scores by which the next one is promoted, so it gets
  * a moment to end, and is ended after that. Nobody needs what it finds once the
@@ -56,11 +68,16 @@ way_clear(struct mu_core *core, struct mu_agents *agents, const struct mu_pendin
         return true;
     }
     for (size_t i = 0; i < agents->execs.count; i++) {
-        const struct mu_core_exec *other = &agents->execs.items[i];
+        struct mu_core_exec *other = &agents->execs.items[i];
 
-        if (flight->task != MU_TASK_STOP &&
-            is_monitor_of(other, flight->op.resource) &&
-            !mu_instant_is_due(yields_at(core, other), core->now)) {
+        if (flight->task == MU_TASK_STOP || !is_monitor_of(other, flight->op.resource)) {
+            continue;
+        }
+        if (!mu_instant_is_due(yields_at(core, other), core->now)) {
+            return false;
+        }
+        if (is_spared(core, other, flight)) {
+            mu_overtime_extend(core, other, flight->op_id);
             return false;
         }
     }

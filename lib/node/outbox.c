@@ -225,6 +225,7 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
     case MU_MSG_REQUEST:
     case MU_MSG_JOBS:
     case MU_MSG_LINKS:
+    case MU_MSG_EXTEND:
         break;
         return;
     }

@@ -177,9 +177,11 @@ is_resting(const struct mu_core *core, uint32_t node_id, struct mu_core_recurrin
 /* An instance whose notification hangs might have died of it, so it is monitored again after half
  * of the timeout. */
 static bool
-is_suspended(const struct mu_core *core, const struct mu_pending_op *pending)
+is_suspended(const struct mu_core *core, const struct mu_agents *agents,
+             const struct mu_pending_op *pending)
 {
     return pending && (pending->task != MU_TASK_NOTIFY ||
+                       mu_agents_is_listed(&agents->deferred, pending->op_id) ||
                        mu_runner_age_ms(&core->state, pending) < pending->timeout_ms / 2);
 }
 
@@ -221,7 +223,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
 
     recurring->due = mu_instant_after(core->now, op.interval_ms);
     if (is_resting(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
-        is_suspended(core, pending) || primitive == MU_CONFIG_NONE ||
+        is_suspended(core, agents, pending) || primitive == MU_CONFIG_NONE ||
         is_of_former_role(core, agents->node_id, op)) {
         return;
     }

@@ -213,6 +213,9 @@ mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
     case MU_MSG_RESULT:
         APPLY_BODY(result, mu_apply_reported_result);
         break;
+    case MU_MSG_EXTEND:
+        APPLY_BODY(extend, mu_apply_extend);
+        break;
     case MU_MSG_RECURRING:
         APPLY_BODY(recurring, recurring_apply);
         break;

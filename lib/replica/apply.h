@@ -104,6 +104,8 @@ void mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body);
 void mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id);
 /* As mu_apply_result(), unless the sender is not the executor of the operation. */
 void mu_apply_reported_result(struct mu_apply *apply, const struct mu_body_result *body);
+/* Renews the deadline of a pending operation, if the sender is its executor. */
+void mu_apply_extend(struct mu_apply *apply, const struct mu_body_extend *body);
 /* Records a changed result of a recurring operation on the node with 'node_id', if the
  * sender is the executor of that node. */
 void mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,

@@ -395,6 +395,17 @@ mu_apply_reported_result(struct mu_apply *apply, const struct mu_body_result *bo
 }
 
 void
+mu_apply_extend(struct mu_apply *apply, const struct mu_body_extend *body)
+{
+    struct mu_pending_op *pending = mu_state_get_pending_op(apply->state, body->op_id);
+
+    if (pending && mu_state_level(apply->state) >= MU_FEATURE_EXTEND &&
+        is_from_executor(apply, pending->node_id)) {
+        mu_runner_extend(apply->state, pending);
+    }
+}
+
+void
 mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
 {
     struct mu_state *state = apply->state;

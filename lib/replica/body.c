@@ -152,6 +152,12 @@ mu_body_promised(struct mu_archive *archive, struct mu_body_promised *body)
 }
 
 void
+mu_body_extend(struct mu_archive *archive, struct mu_body_extend *body)
+{
+    mu_archive_u64(archive, &body->op_id);
+}
+
+void
 mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body)
 {
     mu_archive_i64(archive, &body->time_ms);

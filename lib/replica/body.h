@@ -105,6 +105,10 @@ struct mu_body_promised {
     uint64_t kept_serial; /* Of the state that the promise records; 0: no remote nodes. */
 };
 
+struct mu_body_extend {
+    uint64_t op_id;
+};
+
 struct mu_body_tick {
     int64_t time_ms;
     int64_t wall_ms;
@@ -220,6 +224,7 @@ void mu_body_snapshot(struct mu_archive *archive,
 void mu_body_synced(struct mu_archive *archive, struct mu_body_synced *body);
 void mu_body_promised(struct mu_archive *archive,
                       struct mu_body_promised *body);
+void mu_body_extend(struct mu_archive *archive, struct mu_body_extend *body);
 void mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body);
 void mu_body_config(struct mu_archive *archive, struct mu_body_config *body);
 void mu_body_stored(struct mu_archive *archive, struct mu_body_stored *body);

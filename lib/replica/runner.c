@@ -115,7 +115,9 @@ gives_way(const struct mu_state *state, const struct mu_pending_op *flight,
                    action->task == MU_TASK_DEMOTE);
 
     return is_yielding && flight->node_id == action->node_id &&
-           strcmp(flight->op.resource, action->op.resource) == 0;
+           strcmp(flight->op.resource, action->op.resource) == 0 &&
+           !(action->task == MU_TASK_NOTIFY &&
+             mu_runner_spares_monitor(state, action->node_id, action->op.resource));
 }
 
 /* Tells whether a pending operation is on a remote node without a link. */
@@ -821,6 +823,32 @@ mu_runner_resume(struct mu_state *state, const struct mu_state_node *node)
             mu_state_get_pending_op(state, flight->op_id)->deadline_ms = deadline_ms;
         }
     }
+}
+
+void
+mu_runner_extend(const struct mu_state *state, struct mu_pending_op *pending)
+{
+    /* It must not count for the limits of parallel work again. */
+    int64_t extra_ms = mu_runner_age_ms(state, pending) - FRESH_MS;
+
+    if (extra_ms > 0) {
+        pending->deadline_ms += extra_ms;
+    }
+}
+
+bool
+mu_runner_spares_monitor(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+
+        if (action->kind == MU_ACTION_RESOURCE && action->run == MU_RUN_WAITING &&
+            action->node_id == node_id && (changes_role(action) || action->task == MU_TASK_STOP) &&
+            strcmp(action->op.resource, resource) == 0) {
+            return false;
+        }
+    }
+    return mu_state_level(state) >= MU_FEATURE_EXTEND;
 }
 
 int64_t

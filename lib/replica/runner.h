@@ -55,6 +55,13 @@ int64_t mu_runner_age_ms(const struct mu_state *state,
  * monitor: short enough for the result to come in time all the same. */
 int64_t mu_runner_patience_ms(const struct mu_state *state);
 
+/* Returns whether a notification of 'resource' waits until its running monitor has finished. It
+ * does, unless the plan cancels the monitor anyway to stop the instance or to change its role. */
+bool mu_runner_spares_monitor(const struct mu_state *state, uint32_t node_id, const char *resource);
+
+/* Gives an operation its timeout again, from now. */
+void mu_runner_extend(const struct mu_state *state, struct mu_pending_op *pending);
+
 /* True when every action of the current plan has ended well. */
 bool mu_runner_is_finished(const struct mu_state *state);
 

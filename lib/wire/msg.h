@@ -37,9 +37,10 @@ enum mu_msg_type {
     MU_MSG_LOAD,     /* What the sender has measured; changes no state. */
     MU_MSG_LINKS,    /* News of the sender's links to remote nodes. */
     MU_MSG_LOADS,    /* What its remote nodes have measured; changes no state. */
+    MU_MSG_EXTEND,   /* A pending operation needs more time. */
 };
 
-#define MU_MSG_TYPES_COUNT (MU_MSG_LOADS + 1)
+#define MU_MSG_TYPES_COUNT (MU_MSG_EXTEND + 1)
 
 struct mu_msg {
     enum mu_msg_type type;
