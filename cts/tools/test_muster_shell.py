@@ -145,6 +145,9 @@ class Script(InShell):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("alpha", self.run_script(
             "", "-c", "file", "configure", "show").stdout)
+        self.good("configure", "property", "batch-limit=3")
+        self.assertEqual(self.run_script("", "cib", "commit", "file").returncode, 0)
+        self.assertNotIn("batch-limit", self.content())
 
     def test_a_situation_is_put_together_and_planned(self):
         done = self.run_script(

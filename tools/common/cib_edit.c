@@ -481,7 +481,7 @@ commit_draft(struct mu_cib_edit *edit)
                               edit->base);
     }
     if (!code && edit->is_whole) {
-        code = mu_draft_mark_whole(tool, tool->draft);
+        code = mu_draft_mark(tool, tool->draft, MU_DRAFT_REPLACED);
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_file(edit->doc, &text);
@@ -501,7 +501,7 @@ commit_file(struct mu_cib_edit *edit)
     int error;
 
     if (edit->is_whole && tool->shadow &&
-        mu_draft_mark_whole(tool, dirname(mu_arena_strdup(&tool->arena, tool->file)))) {
+        mu_draft_mark(tool, dirname(mu_arena_strdup(&tool->arena, tool->file)), MU_DRAFT_REPLACED)) {
         return MU_TOOL_FAILED;
     }
     /* As a cluster would: each change is a new epoch. */
@@ -581,7 +581,7 @@ source_of(const struct mu_cib_edit *edit)
     if (!edit->tool->is_peer) {
         return MU_SOURCE_COMMAND;
     }
-    return edit->is_whole || isatty(STDIN_FILENO) ? MU_SOURCE_TERMINAL : MU_SOURCE_EXTERNAL;
+    return edit->is_replacement || isatty(STDIN_FILENO) ? MU_SOURCE_TERMINAL : MU_SOURCE_EXTERNAL;
 }
 
 static bool
@@ -680,6 +680,19 @@ commit_cluster(struct mu_cib_edit *edit)
     return code;
 }
 
+void
+mu_cib_edit_report_unchanged(const struct mu_cib_edit *edit)
+{
+    const struct mu_tool *tool = edit->tool;
+
+    mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
+    if (!tool->file && !tool->draft && !tool->is_peer &&
+        mu_text_equal_or_null(mu_doc_get(mu_doc_root(edit->doc), "have-quorum"), "0")) {
+        mu_tool_warn(tool, "this node has no quorum, so the cluster might have a newer "
+                           "configuration; repeat the command on a node that has quorum");
+    }
+}
+
 int
 mu_cib_edit_commit(struct mu_cib_edit *edit)
 {
@@ -697,7 +710,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     }
     mu_cib_facts_remove(edit);
     if (!mu_cib_edit_has_changed(edit)) {
-        mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
+        mu_cib_edit_report_unchanged(edit);
         mu_tool_say(tool, "nothing to change");
         return MU_TOOL_OK;
     }

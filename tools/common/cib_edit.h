@@ -40,6 +40,7 @@ struct mu_cib_edit {
     bool is_silent;   /* Commit without a word on success. */
     bool is_restore;  /* It was in force before: see "restore" in muster-api(7). */
     bool is_whole;    /* The change erases or replaces without naming the entries. */
+    bool is_replacement; /* "cibadmin --replace"; see also mu_cib_access_allows(). */
     bool has_writers; /* The daemon supports the request "writers" and the field "source". */
     enum mu_change_source source; /* By default, it follows from the program. */
     const char *revision; /* That a commit to the cluster has made, or null. */
@@ -52,7 +53,6 @@ struct mu_cib_edit {
     struct mu_doc *stored; /* What the file holds. */
     struct mu_doc *seen;   /* 'doc' as it was, if ACLs filtered it; else null. */
     enum mu_cib_edit_touched touched;
-    bool is_replacement; /* See mu_cib_access_allows(). */
 };
 
 enum mu_cib_edit_restore {
@@ -108,6 +108,9 @@ bool mu_cib_edit_has_changed(const struct mu_cib_edit *edit);
 struct mu_span mu_cib_edit_before(const struct mu_cib_edit *edit);
 struct mu_span mu_cib_edit_after(const struct mu_cib_edit *edit);
 MU_NODISCARD int mu_cib_edit_commit(struct mu_cib_edit *edit);
+
+/* Marks the result as unchanged, and warns if the configuration might be out of date. */
+void mu_cib_edit_report_unchanged(const struct mu_cib_edit *edit);
 
 /* Judges the document strictly; says what is wrong. Returns an exit code. */
 MU_NODISCARD int mu_cib_edit_validate(struct mu_tool *tool, const char *thing,

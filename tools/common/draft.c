@@ -15,6 +15,19 @@ path_of(struct mu_tool *tool, const char *folder, const char *name)
     return mu_text_make(&tool->arena, "%s/%s", folder, name);
 }
 
+static const char *
+mark_path(struct mu_tool *tool, const char *directory, enum mu_draft_mark mark)
+{
+    return path_of(tool, directory, mark == MU_DRAFT_REPLACED ? "replaced" : "imported");
+}
+
+static void
+marks_remove(struct mu_tool *tool, const char *directory)
+{
+    (void)unlink(mark_path(tool, directory, MU_DRAFT_REPLACED));
+    (void)unlink(mark_path(tool, directory, MU_DRAFT_IMPORTED));
+}
+
 const char *
 mu_draft_path(struct mu_tool *tool, const char *folder)
 {
@@ -54,7 +67,8 @@ mu_draft_read(struct mu_tool *tool, const char *folder,
         code = read_one(tool, path_of(tool, folder, "base"), &ret_draft->base,
                         &base_size);
     }
-    ret_draft->is_whole = access(path_of(tool, folder, "whole"), F_OK) == 0;
+    ret_draft->is_replaced = access(mark_path(tool, folder, MU_DRAFT_REPLACED), F_OK) == 0;
+    ret_draft->is_imported = access(mark_path(tool, folder, MU_DRAFT_IMPORTED), F_OK) == 0;
     if (!code && base_size == 0) {
         ret_draft->base = NULL;
     }
@@ -79,7 +93,7 @@ mu_draft_begin(struct mu_tool *tool, const char *folder, struct mu_span before,
     if (mkdir(folder, 0700) && errno != EEXIST) {
         return mu_error_file(tool, "create directory", folder, -errno);
     }
-    (void)unlink(path_of(tool, folder, "whole"));
+    marks_remove(tool, folder);
     code =
         write_one(tool, path_of(tool, folder, "base"),
                   (struct mu_span){(const unsigned char *)name, strlen(name)});
@@ -97,9 +111,9 @@ mu_draft_write(struct mu_tool *tool, const char *folder, struct mu_span now)
 }
 
 int
-mu_draft_mark_whole(struct mu_tool *tool, const char *folder)
+mu_draft_mark(struct mu_tool *tool, const char *directory, enum mu_draft_mark mark)
 {
-    return write_one(tool, path_of(tool, folder, "whole"),
+    return write_one(tool, mark_path(tool, directory, mark),
                      (struct mu_span){(const unsigned char *)"", 0});
 }
 
@@ -111,6 +125,6 @@ mu_draft_drop(struct mu_tool *tool, const char *folder)
     (void)unlink(mu_draft_path(tool, folder));
     (void)unlink(path_of(tool, folder, "before.xml"));
     (void)unlink(path_of(tool, folder, "base"));
-    (void)unlink(path_of(tool, folder, "whole"));
+    marks_remove(tool, folder);
     (void)rmdir(folder);
 }

@@ -18,13 +18,19 @@
 #include "base/span.h"
 #include "tools/common/tool.h"
 
+enum mu_draft_mark {
+    MU_DRAFT_REPLACED, /* It was erased or replaced, so it lacks entries that no command named. */
+    MU_DRAFT_IMPORTED, /* It began with a file, so its commit replaces the configuration. */
+};
+
 struct mu_draft {
     const char *now; /* On the tool's arena, as all texts here. */
     size_t now_size;
     const char *before;
     size_t before_size;
     const char *base; /* Null when it began with a file. */
-    bool is_whole;    /* See mu_draft_mark_whole(). */
+    bool is_replaced;
+    bool is_imported;
 };
 
 /* Returns the path of the configuration in the draft 'folder'. */
@@ -46,9 +52,8 @@ MU_NODISCARD int mu_draft_begin(struct mu_tool *tool, const char *folder,
 MU_NODISCARD int mu_draft_write(struct mu_tool *tool, const char *folder,
                                 struct mu_span now);
 
-/* Records that the configuration was erased or replaced, so that the draft lacks entries
- * that no command has named. Returns an exit code. */
-MU_NODISCARD int mu_draft_mark_whole(struct mu_tool *tool, const char *folder);
+/* The mark lasts until the draft begins again. Returns an exit code. */
+MU_NODISCARD int mu_draft_mark(struct mu_tool *tool, const char *directory, enum mu_draft_mark mark);
 
 /* Forgets the draft; the folder stays if it holds anything else. */
 void mu_draft_drop(struct mu_tool *tool, const char *folder);

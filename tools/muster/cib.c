@@ -271,6 +271,9 @@ mu_muster_cib_import(struct mu_tool *tool, int argc, char **argv)
     tool->draft = NULL;
     tool->file = argv[0];
     code = begin(tool, &start);
+    if (!code) {
+        code = mu_draft_mark(tool, mu_shadow_folder(tool, start.name), MU_DRAFT_IMPORTED);
+    }
     return !code && tool->session ? mu_session_set(tool, "shadow", start.name)
                                   : code;
 }

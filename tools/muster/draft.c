@@ -105,7 +105,7 @@ change(struct mu_cib_edit *edit, void *context)
         code = mu_tool_fail(tool, "cannot read the uncommitted changes; run "
                                   "\"refresh\" to discard them");
     } else {
-        edit->is_whole = merge->draft->is_whole;
+        edit->is_whole = merge->draft->is_replaced;
         code = mu_declare_rebase(edit, before, after, merge->is_forced);
     }
     if (!code) {
@@ -130,6 +130,14 @@ change(struct mu_cib_edit *edit, void *context)
     return code;
 }
 
+static int
+replace(struct mu_cib_edit *edit, void *context)
+{
+    const struct mu_draft *draft = context;
+
+    return mu_muster_configure_put(edit, "the shadow copy", draft->now, draft->now_size, "apply");
+}
+
 int
 mu_muster_draft_merge(struct mu_tool *tool, const char *folder, bool is_forced)
 {
@@ -137,6 +145,9 @@ mu_muster_draft_merge(struct mu_tool *tool, const char *folder, bool is_forced)
     struct mu_draft draft;
     int code = mu_draft_read(tool, folder, &draft);
 
+    if (!code && draft.is_imported) {
+        return mu_cib_edit_run(tool, replace, &draft);
+    }
     if (!code && !tool->message) {
         line_make(tool, &draft);
     }

@@ -211,7 +211,7 @@ live_change(struct mu_cib_edit *edit, void *context)
     mu_doc_append(root, mu_doc_make_copy(before, after));
     mu_doc_free(edit->doc);
     edit->doc = before;
-    edit->is_whole = live->request->kind == MU_CIB_REQUEST_REPLACE;
+    edit->is_replacement = live->request->kind == MU_CIB_REQUEST_REPLACE;
     return MU_TOOL_OK;
 }
 
