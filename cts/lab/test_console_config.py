@@ -114,6 +114,16 @@ class Configuration(ConsoleTest):
         self.check_page("progress")
         console.choose("Close")
 
+    def test_values_of_unknown_writers_can_be_kept(self):
+        self.good("configure", "load", "update", "-",
+                  text="primitive db ocf:heartbeat:Stateful\nms dbs db meta target-role=Stopped")
+        old = self.shown()
+        self.good("configure", "property", "db_REPL_INFO=node2", "--force")
+        self.preview({"do": "apply", "text": old.replace("stickiness=100", "stickiness=7")}, "stale replica")
+        self.console.choose("Keep those values")
+        self.console.apply("stickiness=7")
+        self.assertRegex(self.shown(), "(?s)db_REPL_INFO=node2.*stickiness=7")
+
     def test_editor_and_revisions(self):
         console = self.console
         console.go("editor?id=web")
