@@ -79,7 +79,7 @@ class Revisions(LabTest):
 
     def test_editors_and_shadow_copies_keep_what_changed_meanwhile(self):
         self.replicate()
-        self.addCleanup(self.good, "node", "attribute", "node2", "delete", "rack")
+        self.addCleanup(self.tool, "node", "attribute", "node2", "delete", "rack")
         self.good("--shadow", "old", "node", "attribute", "node2", "set", "rack", "7")
         self.good("cib", "commit", "old")
         self.assertRegex(self.configuration(), "copy=stale rack=7|rack=7 copy=stale")
@@ -89,7 +89,15 @@ class Revisions(LabTest):
         self.good("configure", text="erase\nload update /tmp/old.crm\nnode node2 attributes rack=9\ncommit\n")
         for text in ("copy=stale", "rack=9", "is-managed=false", "fence-peer"):
             self.assertIn(text, self.configuration())
-        self.good("configure", "filter", "sed s/is-managed=false//")
+        self.good("cib", "import", "/tmp/old.xml", "imported")
+        self.good("cib", "commit", "imported")
+        self.assertNotIn("rack", self.configuration())
+        self.good("configure", "filter", "cat /tmp/old.crm")
+        self.good("apply", "--edited", "/tmp/old.crm")
+        self.assertRegex(self.configuration(), "(?s)copy=stale.*is-managed=false.*fence-peer")
+        self.good("apply", "--edited", "-",
+                  text=self.good("configure", "show").replace("is-managed=false", "is-managed=true"))
+        self.good("configure", "filter", "sed s/is-managed=true//")
         self.good("configure", text="delete fence-peer\ncommit\n")
         self.assertNotRegex(self.configuration(), "is-managed|fence-peer")
 
@@ -129,8 +137,7 @@ class Revisions(LabTest):
                 self.assertIn("copy=good", self.good(*command, "--dry-run"))
                 self.assertNotRegex(self.good(*command, "--dry-run", "--keep-unknown"), "copy=good|- .*fence-peer")
                 self.assertRegex(self.good(*command, "--dry-run", "--replace-all"), "- .*fence-peer")
-                if "filter" not in command:
-                    self.assertIn("- location cli-ban", self.good(*command, "--dry-run", "--replace-overrides"))
+                self.assertIn("- location cli-ban", self.good(*command, "--dry-run", "--replace-overrides"))
 
     def test_each_change_has_an_author_a_reason_and_a_size(self):
         self.define("a")
@@ -232,7 +239,10 @@ class Revisions(LabTest):
         before = self.same_everywhere()
         for node in self.lab.nodes:
             self.lab.cut(node)
-        for node in self.lab.nodes:
+        self.lab.boot("node1")
+        self.lab.wait(lambda: "have a newer" in self.tool("configure", "property", "stonith-enabled=false").stderr,
+                      "a node without quorum doubts that there is nothing to change")
+        for node in self.lab.nodes[1:]:
             self.lab.boot(node)
         self.lab.wait_online()
         self.assertEqual(self.same_everywhere(), before)

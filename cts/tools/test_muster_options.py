@@ -42,7 +42,7 @@ LAB_ONLY = ("balance --apply", "job list --name", "job list --user",
             "resource move --stay", "status --format oneline", "fence check --watchdog",
             "node fence --action")
 # Only a cluster records writers: see cts/lab/test_revisions.py.
-WRITER_OPTIONS = ("--replace-overrides", "--replace-all", "--keep-unknown")
+WRITER_OPTIONS = ("--replace-overrides", "--replace-all", "--keep-unknown", "--edited")
 
 
 def source(path: str) -> str:

@@ -241,6 +241,7 @@ static const char *const orphans[][2] = {
     {FENCE("peer", "n1"), "primitive web Dummy"},
     {"node n2 attributes db-copy=stale", "primitive new Stateful\nclone dbs new meta promotable=1"},
     {"clone dbs db meta promotable=true maintenance=true", RESOURCES "clone dbs web"},
+    {"location cli-ban-dbs-on-n2 dbs -inf: n2", RESOURCES "ms renamed db"},
 };
 
 START_TEST(a_protection_is_not_lost_quietly)
@@ -250,6 +251,26 @@ START_TEST(a_protection_is_not_lost_quietly)
     (void)change(MU_SOURCE_EXTERNAL, orphans[_i][0]);
     findings = apply(orphans[_i][1]);
     ck_assert(findings.count > 0 && findings.items[0].outcome == MU_PRESERVE_ORPHANED);
+}
+END_TEST
+
+START_TEST(an_override_does_not_end_quietly_with_its_group)
+{
+    (void)apply(CLUSTER "group g web");
+    (void)change(MU_SOURCE_COMMAND, _i ? "group g web meta target-role=Stopped"
+                                       : "location cli-ban-g-on-n1 g -inf: n1");
+    ck_assert(is_only(apply(CLUSTER "group renamed web"), MU_PRESERVE_ENDED));
+}
+END_TEST
+
+START_TEST(an_edit_ends_an_override_only_if_it_changes_nothing_else)
+{
+    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=true\nnode n1 attributes standby=on");
+    options.scope = MU_PRESERVE_EDITED;
+    (void)apply(CLUSTER "primitive extra Dummy");
+    ck_assert(has("maintenance-mode=true") && has("standby=on"));
+    (void)apply(CLUSTER "primitive extra Dummy");
+    ck_assert(!has("maintenance-mode") && !has("standby"));
 }
 END_TEST
 
@@ -308,6 +329,8 @@ main(void)
     tcase_add_loop_test(cases, an_unknown_writer_matters_only_for_promotions, 0, 2);
     tcase_add_test(cases, a_corrected_or_loaded_value_of_an_agent_stays_protected);
     tcase_add_loop_test(cases, a_protection_is_not_lost_quietly, 0, COUNT(orphans));
+    tcase_add_loop_test(cases, an_override_does_not_end_quietly_with_its_group, 0, 2);
+    tcase_add_test(cases, an_edit_ends_an_override_only_if_it_changes_nothing_else);
     tcase_add_test(cases, a_written_file_can_turn_an_override_on_again);
     tcase_add_test(cases, a_rollback_keeps_the_kind_of_writer);
     tcase_add_test(cases, the_rows_of_deleted_entries_are_limited);

@@ -20,6 +20,7 @@ struct merge {
     const struct mu_cib_entries *current;
     const struct mu_cib_entries *proposed;
     const struct mu_cib_entries *base; /* Or null. */
+    enum mu_preserve_scope scope;
     struct mu_writers writers;
     struct mu_map rows; /* See mu_writers_index(). */
     bool had_promotable;
@@ -128,14 +129,13 @@ missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *
     return NULL;
 }
 
-/* Returns true if a primitive stays, but leaves the group or clone that is in maintenance. */
+/* Returns true if a primitive stays, but leaves the group or clone 'top'. Accepts null. */
 static bool
-escapes_maintenance(const struct merge *merge, const struct mu_cib_entry *entry)
+loses_member(const struct merge *merge, const struct mu_doc_element *top)
 {
-    const struct mu_doc_element *holder = mu_cib_entry_find_holder(merge->proposed, entry->holder);
+    const struct mu_doc_element *holder = top ? mu_cib_entry_find_holder(merge->proposed, top) : NULL;
 
-    for (const struct mu_doc_element *one = entry->holder; one;
-         one = mu_doc_walk(one, entry->holder)) {
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
         const struct mu_doc_element *member =
             mu_doc_is(one, "primitive") ? mu_cib_entry_find_holder(merge->proposed, one) : NULL;
         const struct mu_doc_element *above = member;
@@ -166,17 +166,28 @@ renamed_find(struct merge *merge)
     }
 }
 
-static bool
-is_orphaned(const struct merge *merge, const struct mu_cib_entry *entry, bool is_deleted)
+/* Reports a protection that the proposal evades. 'deleted' is a resource that the entry needs
+ * and the proposal lacks, or null. */
+static void
+orphan_report(struct merge *merge, const struct versions *one, const struct mu_doc_element *deleted)
 {
-    if (entry->kind == MU_CIB_ENTRY_OVERRIDE) {
-        return entry->is_active && merge->input->scope < MU_PRESERVE_OVERRIDES &&
-               escapes_maintenance(merge, entry);
+    const struct mu_cib_entry *entry = one->current;
+    bool is_lost = deleted;
+
+    for (size_t i = 0; i < merge->renamed.count && !is_lost; i++) {
+        is_lost = mu_doc_is(entry->element, "nvpair") && strstr(entry->name, merge->renamed.items[i]);
     }
-    for (size_t i = 0; i < merge->renamed.count && !is_deleted; i++) {
-        is_deleted = mu_doc_is(entry->element, "nvpair") && strstr(entry->name, merge->renamed.items[i]);
+    if (entry->kind == MU_CIB_ENTRY_RECORD && is_lost) {
+        finding_add(merge, MU_PRESERVE_ORPHANED, one);
+    } else if (entry->is_active && merge->scope < MU_PRESERVE_OVERRIDES &&
+               loses_member(merge, deleted ? deleted : entry->holder)) {
+        /* A group is stopped in order to be renamed. A ban can be that of a stale replica. */
+        const bool is_dangerous =
+            entry->kind == MU_CIB_ENTRY_OVERRIDE &&
+            (mu_cib_entry_is_resource(entry->holder) || contains_promotable(deleted));
+
+        finding_add(merge, is_dangerous ? MU_PRESERVE_ORPHANED : MU_PRESERVE_ENDED, one);
     }
-    return entry->kind == MU_CIB_ENTRY_RECORD && is_deleted;
 }
 
 /* A leftover such as target-role=Started would defeat what a file declares for the group. */
@@ -225,7 +236,8 @@ keeps_override(struct merge *merge, const struct versions *one, const struct mu_
     const bool is_on = one->current && one->current->is_active;
     const bool wants_on = one->proposed && one->proposed->is_active;
 
-    if (merge->input->scope >= (is_role ? MU_PRESERVE_TARGET_ROLES : MU_PRESERVE_OVERRIDES)) {
+    if (merge->scope >= (is_role ? MU_PRESERVE_TARGET_ROLES : MU_PRESERVE_OVERRIDES) ||
+        (merge->scope == MU_PRESERVE_EDITED && !is_on)) {
         return false;
     }
     if (one->proposed && is_new_declaration(merge, one->proposed, row)) {
@@ -269,10 +281,10 @@ keeps(struct merge *merge, const struct versions *one, const struct mu_writers_r
         missing_resource(one->current, merge->current, merge->proposed);
     const struct mu_cib_entry *base = merge->base ? mu_cib_entry_find(merge->base, row->key) : NULL;
     const bool is_named =
-        merge->input->scope == MU_PRESERVE_NAMED && mu_cib_entry_is_equal(base, one->current);
+        merge->scope == MU_PRESERVE_NAMED && mu_cib_entry_is_equal(base, one->current);
 
-    if (one->current && !is_named && is_orphaned(merge, one->current, deleted)) {
-        finding_add(merge, MU_PRESERVE_ORPHANED, one);
+    if (one->current && !is_named) {
+        orphan_report(merge, one, deleted);
     }
     if (deleted) {
         return false;
@@ -383,6 +395,36 @@ mu_preserve_classify(struct mu_arena *arena, struct mu_span text)
     return origin;
 }
 
+/* An override is undone only if the operator can mean nothing else. */
+enum mu_preserve_scope
+mu_preserve_rollback_scope(size_t declarations, size_t overrides)
+{
+    return declarations > 0 && declarations + overrides > 1 ? MU_PRESERVE_TARGET_ROLES
+                                                            : MU_PRESERVE_OVERRIDES;
+}
+
+static void
+override_keys_add(struct mu_map *keys, const struct mu_cib_entries *entries)
+{
+    for (size_t i = 0; i < entries->list.count; i++) {
+        if (mu_cib_entry_is_override(entries->list.items[i])) {
+            *mu_map_at(keys, entries->list.items[i]->key) = 1;
+        }
+    }
+}
+
+static bool
+changes_only_overrides(const struct merge *merge)
+{
+    const struct mu_cib_entries *base = merge->base ? merge->base : merge->current;
+    struct mu_map keys;
+
+    mu_map_init(&keys, merge->arena);
+    override_keys_add(&keys, base);
+    override_keys_add(&keys, merge->proposed);
+    return mu_cib_entry_is_rest_equal(base, merge->proposed, &keys, false);
+}
+
 mu_preserve_findings
 mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve)
 {
@@ -397,6 +439,9 @@ mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve)
     if (mu_workspace_open(&workspace, arena, preserve->proposed, &report) == 0 &&
         merge.current->configuration) {
         merge.proposed = mu_cib_entry_list(arena, workspace.doc);
+        merge.scope = preserve->scope == MU_PRESERVE_EDITED && changes_only_overrides(&merge)
+                          ? MU_PRESERVE_OVERRIDES
+                          : preserve->scope;
         merge.writers =
             preserve->writers.is_tracked ? preserve->writers : mu_writers_assume(merge.current);
         merge.rows = mu_writers_index(arena, &merge.writers);

@@ -14,6 +14,7 @@
 enum mu_preserve_scope {
     MU_PRESERVE_DECLARATIONS,
     MU_PRESERVE_TARGET_ROLES,
+    MU_PRESERVE_EDITED, /* Overrides if it changes nothing else: else it can be an old text. */
     MU_PRESERVE_OVERRIDES,
     MU_PRESERVE_NAMED, /* Every entry that is still as in the base: commands have named it. */
 };
@@ -42,6 +43,7 @@ enum mu_preserve_outcome {
     MU_PRESERVE_UNKNOWN,       /* An entry changes that can affect a promotion; writer unknown. */
     MU_PRESERVE_IMPORTED,      /* The first promotable clone comes with an agent's saved value. */
     MU_PRESERVE_ORPHANED,      /* A maintenance or an agent's value no longer covers a resource. */
+    MU_PRESERVE_ENDED,         /* A stop, move or ban ends with its group; the members stay. */
 };
 
 struct mu_preserve_finding {
@@ -55,6 +57,9 @@ typedef MU_VEC(struct mu_preserve_finding) mu_preserve_findings;
 
 /* Returns the origin of 'text', which is XML or in the crm syntax. */
 enum mu_preserve_origin mu_preserve_classify(struct mu_arena *arena, struct mu_span text);
+
+/* Returns the scope of a rollback that undoes these numbers of changes by operators. */
+enum mu_preserve_scope mu_preserve_rollback_scope(size_t declarations, size_t overrides);
 
 /* Changes 'preserve->proposed', and returns what the operator should know, on 'arena'. */
 mu_preserve_findings mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve);

@@ -67,6 +67,12 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
     case MU_PRESERVE_ORPHANED:
         mu_tool_warn(tool, "%s would no longer apply to a resource that it protects", one->entry);
         break;
+    case MU_PRESERVE_ENDED:
+        mu_tool_warn(tool,
+                     "%s no longer applies to the resources that leave their group or clone; "
+                     "repeat the stop, move or ban if you still need it",
+                     one->entry);
+        break;
     }
 }
 
@@ -127,7 +133,7 @@ options_read(struct mu_cib_edit *edit, struct mu_preserve *preserve)
     preserve->keeps_unknown = mu_arguments_has(edit->tool, "--keep-unknown");
     if (preserve->origin == MU_PRESERVE_BACKUP) {
         edit->source = MU_SOURCE_BACKUP;
-    } else if (preserve->scope < MU_PRESERVE_OVERRIDES && preserve->origin != MU_PRESERVE_SWITCH) {
+    } else if (preserve->scope < MU_PRESERVE_EDITED && preserve->origin != MU_PRESERVE_SWITCH) {
         edit->source = MU_SOURCE_FILE;
     }
 }
@@ -152,7 +158,7 @@ preserve_run(struct mu_cib_edit *edit, struct mu_preserve *preserve, bool is_for
         return code;
     }
     findings = mu_preserve_run(&tool->arena, preserve);
-    refusal = findings_print(edit, &findings, preserve->base != NULL);
+    refusal = findings_print(edit, &findings, preserve->base || preserve->scope == MU_PRESERVE_EDITED);
     return refusal && !is_forced ? mu_diagnostic_refuse(tool, refusal, true) : MU_TOOL_OK;
 }
 
@@ -183,11 +189,14 @@ mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_who
     if (mu_cib_edit_restore_mode() != MU_CIB_EDIT_NO_RESTORE) {
         preserve.origin = MU_PRESERVE_BACKUP;
         preserve.scope = MU_PRESERVE_TARGET_ROLES;
+    } else if (mu_arguments_has(tool, "--edited")) {
+        preserve.scope = MU_PRESERVE_EDITED;
     } else if (is_limited(tool)) {
         preserve.origin = mu_preserve_classify(&tool->arena, text);
     }
-    /* With either option, a later commit must not keep what the file was to replace. */
-    edit->is_whole = is_whole && is_limited(tool) && !mu_arguments_has(tool, "--replace-overrides");
+    /* With these options, a later commit must not keep what the file was to replace. */
+    edit->is_whole = is_whole && is_limited(tool) && preserve.scope != MU_PRESERVE_EDITED &&
+                     !mu_arguments_has(tool, "--replace-overrides");
     return mu_declare_limit(edit, preserve);
 }
 

@@ -160,8 +160,10 @@ change(struct mu_cib_edit *edit, void *context)
             : mu_muster_configure_apply(edit, "the edited configuration",
                                         editing->text, editing->size, &options);
     if (!code) {
-        code = mu_declare_limit(edit,
-                                (struct mu_preserve){.base = base, .scope = MU_PRESERVE_OVERRIDES});
+        code = mu_declare_limit(
+            edit, (struct mu_preserve){.base = base,
+                                       .scope = editing->count > 0 ? MU_PRESERVE_OVERRIDES
+                                                                   : MU_PRESERVE_EDITED});
     }
     mu_doc_free(base);
     if (!code) {

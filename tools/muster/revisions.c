@@ -6,7 +6,6 @@
 
 #include "replica/revision.h"
 #include "tools/common/client.h"
-#include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/precondition.h"
@@ -224,13 +223,11 @@ restore(struct mu_cib_edit *edit, const struct told *told)
     return MU_TOOL_OK;
 }
 
-/* An override is undone only if the operator can mean nothing else: the rollback covers a
- * single change, or nothing but overrides. */
 static int
 undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_undone)
 {
     json_t *answer = NULL;
-    bool has_declaration = false;
+    size_t overrides = 0;
     size_t count = 0;
     const json_t *one;
     size_t i;
@@ -245,16 +242,16 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
             break;
         }
         if (mu_writers_is_operator(writer_of(one))) {
-            has_declaration |= writer_of(one) != MU_WRITER_OVERRIDE;
+            overrides += writer_of(one) == MU_WRITER_OVERRIDE;
             if (count++ == 0) {
                 ret_undone->newest = mu_arena_strdup(&tool->arena, name);
             }
         }
     }
     json_decref(answer);
-    ret_undone->scope = (has_declaration && count > 1) || is_from_conflict(target->json)
+    ret_undone->scope = is_from_conflict(target->json)
                             ? MU_PRESERVE_TARGET_ROLES
-                            : MU_PRESERVE_OVERRIDES;
+                            : mu_preserve_rollback_scope(count - overrides, overrides);
     return code;
 }
 
@@ -294,7 +291,7 @@ go_back(struct mu_tool *tool, const struct told *told, const struct undone *undo
         return code;
     }
     if (!mu_cib_edit_has_changed(edit)) {
-        mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
+        mu_cib_edit_report_unchanged(edit);
         mu_tool_say(tool,
                     "nothing to change: the declared configuration already "
                     "matches revision %s",

@@ -34,7 +34,7 @@ export function rebase(draft, {crm, revision}) {
 /* Returns the action that makes the edits. In a partial view, an unchanged statement can refer to
  * a hidden object, and would be refused; blank lines take its place. */
 export function actionOf({text, base}) {
-  if (may("read-all")) return {do: "apply", text, overrides: true};
+  if (may("read-all")) return {do: "apply", text, edited: true};
   const old = new Map(statementsOf(base).map(one => [one.key, one]));
   const changed = statementsOf(text).map(one => {
     const isSame = old.get(one.key)?.text === one.text;
@@ -43,7 +43,7 @@ export function actionOf({text, base}) {
     return isSame ? one.text.replace(/.+/g, "") : one.text;
   });
   const hasDeletion = [...old.values()].some(one => one.id);
-  return {...hasDeletion ? {do: "apply", text} : {do: "update", text: changed.join("\n")}, overrides: true};
+  return {...hasDeletion ? {do: "apply", text} : {do: "update", text: changed.join("\n")}, edited: true};
 }
 
 /* Returns a request for propose() that applies the edits, and keeps what others have changed. */
