@@ -61,15 +61,20 @@ class Lease(OnFile):
                         ' muster-lease-wait="117000"/>'))
         self.assertIn("db: down for at most 2 min 17 s", self.good("simulate", "node-down", "w1"))
 
-    def assert_check_and_audit_report(self, name, value, text):
+    def assert_check_and_audit_report(self, name, value, text, field="findings"):
         self.load("lease", '<nvpair id="status-1-0"',
                   f'<nvpair id="x" name="{name}" value="{value}"/><nvpair id="status-1-0"')
-        self.assertIn(text, str(self.json_of("check")["findings"]))
+        self.assertIn(text, str(self.json_of("check")[field]))
         self.assertIn(text, str(self.json_of("audit")["warnings"]))
 
     def test_check_and_audit_name_a_watchdog_that_is_not_exact(self):
-        self.assert_check_and_audit_report("#lease-timing", "untested", "fence check --watchdog")
-        self.assert_check_and_audit_report("#lease-timing", "late", "fired late in its test")
+        self.load("lease")
+        before = self.run_tool("check").returncode, self.json_of("check")["findings"]
+        for timing, text in (("untested", "fence check --watchdog"), ("late", "fired late")):
+            self.assert_check_and_audit_report("#lease-timing", timing, text, "notes")
+            done = self.run_tool("check")
+            self.assertIn("note    n1: the watchdog", done.stdout)
+            self.assertEqual((done.returncode, self.json_of("check")["findings"]), before)
 
     def test_check_and_audit_name_a_link_without_leases(self):
         self.assert_check_and_audit_report("#lease-silent-links", "n2: no answer",

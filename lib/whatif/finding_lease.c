@@ -41,6 +41,11 @@ mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_findings
         mu_finding_add(findings, MU_RISK_MEDIUM, one->node ? one->node : one->title, one->remedy,
                        "%s%s", one->node ? "muster-guard " : "", one->text);
     }
+}
+
+void
+mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_findings *findings)
+{
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         struct mu_leases_advice advice = {0};
 

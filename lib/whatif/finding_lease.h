@@ -9,8 +9,11 @@
 /* Adds what the configuration and the reports of the guards show. */
 void mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings);
 
-/* The part of that which concerns missing grants and the timing of watchdogs. */
+/* The part of that which concerns missing grants. */
 void mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_findings *findings);
+
+/* Adds the watchdogs that make a failover slower. They are no fault: the wait allows for them. */
+void mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_findings *findings);
 
 /* Adds what the machines that have answered show. */
 void mu_finding_lease_check_machines(const struct mu_leases *leases,

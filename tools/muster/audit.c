@@ -279,6 +279,7 @@ guards_check(struct report *report)
     struct mu_findings found = {.arena = report->warnings.arena};
 
     mu_finding_lease_check_guards(report->run->audit->leases, &found);
+    mu_finding_lease_note_timing(report->run->audit->leases, &found);
     for (size_t i = 0; i < found.list.count; i++) {
         const struct mu_finding *one = &found.list.items[i];
 

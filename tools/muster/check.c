@@ -25,6 +25,7 @@
 #include "tools/muster/access.h"
 #include "tools/muster/commands.h"
 #include "whatif/finding.h"
+#include "whatif/finding_lease.h"
 
 /* The remedy of a finding that validation reports, followed by the object's ID if any. */
 static const char edit_command[] = "muster configure edit";
@@ -38,6 +39,7 @@ struct check {
     uint32_t machines_count;
     json_t *answers; /* What the machines point into; null without them. */
     struct mu_findings findings;
+    struct mu_findings notes;   /* They do not affect the exit status. */
     struct mu_acl_lines access; /* Who may do what. */
 };
 
@@ -313,17 +315,13 @@ risk_word(enum mu_risk risk)
     return "?";
 }
 
-static void
-print_json(const struct check *check)
+static json_t *
+findings_json(const struct mu_findings *findings)
 {
     json_t *list = json_array();
-    json_t *nodes = json_object();
-    const json_t *machine;
-    json_t *answer;
-    size_t i;
 
-    for (i = 0; i < check->findings.list.count; i++) {
-        const struct mu_finding *one = &check->findings.list.items[i];
+    for (size_t i = 0; i < findings->list.count; i++) {
+        const struct mu_finding *one = &findings->list.items[i];
         json_t *shared = json_array();
 
         for (size_t k = 0; k < one->nodes.count; k++) {
@@ -335,15 +333,52 @@ print_json(const struct check *check)
                             risk_word(one->risk), "what", one->what, "text",
                             one->text, "remedy", one->remedy, "nodes", shared));
     }
+    return list;
+}
+
+static void
+print_json(const struct check *check)
+{
+    json_t *nodes = json_object();
+    const json_t *machine;
+    json_t *answer;
+    size_t i;
+
     json_array_foreach(check->answers, i, machine)
     {
         (void)json_object_set(nodes, mu_field_text(machine, "node"),
                               json_object_get(machine, "facts"));
     }
-    answer = json_pack("{s:o, s:o, s:o}", "findings", list, "nodes", nodes, "access",
+    answer = json_pack("{s:o, s:o, s:o, s:o}", "findings", findings_json(&check->findings), "notes",
+                       findings_json(&check->notes), "nodes", nodes, "access",
                        mu_access_json(&check->access));
     mu_tool_print_json(answer);
     json_decref(answer);
+}
+
+/* A 'label' takes the place of the risk. */
+static void
+findings_print(const struct mu_findings *findings, const char *label)
+{
+    for (size_t i = 0; i < findings->list.count; i++) {
+        const struct mu_finding *one = &findings->list.items[i];
+        bool are_many = one->nodes.count > NODES_NAMED_MAX;
+
+        mu_output_format("\n%-6s  %s", label ? label : risk_word(one->risk),
+                         are_many ? mu_name_ranges_format(findings->arena, one->nodes.items,
+                                                          one->nodes.count, NAMES_LENGTH_MAX)
+                                  : one->what);
+        for (size_t k = 1; k < one->nodes.count && !are_many; k++) {
+            mu_output_format(", %s", one->nodes.items[k]);
+        }
+        mu_output_format(": %s\n", one->text);
+        if (strncmp(one->remedy, edit_command, strlen(edit_command)) != 0) {
+            mu_output_format("        %s\n", one->remedy);
+        } else if (!strstr(one->text, "; ")) {
+            /* Else the validation message ends with a more specific remedy. */
+            mu_output_format("        to correct the configuration, run: %s\n", one->remedy);
+        }
+    }
 }
 
 static void
@@ -367,25 +402,8 @@ write_findings(const struct check *check)
         mu_output_format("%zu findings; %u of %u nodes responded\n",
                          findings->list.count, answered, check->machines_count);
     }
-    for (size_t i = 0; i < findings->list.count; i++) {
-        const struct mu_finding *one = &findings->list.items[i];
-        bool are_many = one->nodes.count > NODES_NAMED_MAX;
-
-        mu_output_format("\n%-6s  %s", risk_word(one->risk),
-                         are_many ? mu_name_ranges_format(findings->arena, one->nodes.items,
-                                                          one->nodes.count, NAMES_LENGTH_MAX)
-                                  : one->what);
-        for (size_t k = 1; k < one->nodes.count && !are_many; k++) {
-            mu_output_format(", %s", one->nodes.items[k]);
-        }
-        mu_output_format(": %s\n", one->text);
-        if (strncmp(one->remedy, edit_command, strlen(edit_command)) != 0) {
-            mu_output_format("        %s\n", one->remedy);
-        } else if (!strstr(one->text, "; ")) {
-            /* Else the validation message ends with a more specific remedy. */
-            mu_output_format("        to correct the configuration, run: %s\n", one->remedy);
-        }
-    }
+    findings_print(findings, NULL);
+    findings_print(&check->notes, "note");
     if (check->access.count > 0) {
         mu_output_format("\n"
                          "Permissions:\n");
@@ -409,7 +427,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
     }
     check->tool = tool;
-    check->findings.arena = &tool->arena;
+    check->findings.arena = check->notes.arena = &tool->arena;
     code = mu_snapshot_get(tool, &snapshot);
     if (!code) {
         code = mu_cib_edit_open(tool, false, &edit);
@@ -436,6 +454,10 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
         judge_probes(check);
         mu_finding_merge(&view, &check->findings);
         mu_finding_sort(&check->findings);
+        if (view.leases) {
+            mu_finding_lease_note_timing(view.leases, &check->notes);
+            mu_finding_merge(&view, &check->notes);
+        }
         check->access = mu_access_lines(tool, edit.doc);
         write_findings(check);
         code = check->findings.list.count > 0 ? MU_TOOL_WARNED : MU_TOOL_OK;
