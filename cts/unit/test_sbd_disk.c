@@ -324,13 +324,17 @@ START_TEST(a_new_header_fits_the_lease)
     for (int64_t outage_ms = 500; outage_ms < 100000; outage_ms += 500) {
         struct mu_sbd_header header = mu_sbd_make_header(512, outage_ms);
 
-        ck_assert(mu_sbd_check_msgwait(&header, header.watchdog_s * INT64_C(1000), NULL));
+        ck_assert(mu_sbd_check_msgwait(&header, header.watchdog_s * INT64_C(1000),
+                                       MU_GUARD_TIMING_LATE, NULL));
     }
     ck_assert_int_eq(mu_sbd_disk_open(disk, path, MU_SBD_DISK_EXCLUSIVE, &err), 0);
     ck_assert_int_eq(mu_sbd_disk_format(disk, mu_sbd_make_header(512, 3000), &err), 0);
-    ck_assert_mem_eq(get(0), "SBD_SBD_\2\377\0\0\0\0\2\0\0\0\0\3\0\0\0\2\0\0\0\1\0\0\0\6\1", 33);
-    ck_assert(!mu_sbd_check_msgwait(&disk->header, 13000, &err));
-    ck_assert_msg(strstr(err.text, "6 s is less than the 15.8 s"), "%s", err.text);
+    ck_assert_mem_eq(get(0), "SBD_SBD_\2\377\0\0\0\0\2\0\0\0\0\3\0\0\0\2\0\0\0\1\0\0\0\12\1", 33);
+    ck_assert(!mu_sbd_check_msgwait(&disk->header, 13000, MU_GUARD_TIMING_EXACT, &err));
+    ck_assert_msg(strstr(err.text, "10 s is less than the 15.8 s"), "%s", err.text);
+    ck_assert(mu_sbd_check_msgwait(&disk->header, 5000, MU_GUARD_TIMING_EXACT, &err));
+    ck_assert(!mu_sbd_check_msgwait(&disk->header, 5000, MU_GUARD_TIMING_LATE, &err));
+    ck_assert_msg(strstr(err.text, "10 s is less than the 13.6 s"), "%s", err.text);
     mu_sbd_disk_free(disk);
 }
 END_TEST

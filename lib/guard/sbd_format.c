@@ -77,39 +77,44 @@ mu_sbd_locate(uint32_t index, enum mu_sbd_part part)
 
 /* A guard can miss a pill by one period and then hang until its lease expires. */
 static int64_t
-msgwait_least_ms(int64_t outage_ms)
+msgwait_least_ms(int64_t outage_ms, enum mu_guard_timing timing)
 {
-    return MU_GUARD_PERIOD_MS + mu_guard_wait_ms(outage_ms);
+    return MU_GUARD_PERIOD_MS + mu_guard_wait_ms(mu_guard_firing_ms(outage_ms, timing));
 }
 
 struct mu_sbd_header
 mu_sbd_make_header(uint32_t sector_size, int64_t outage_ms)
 {
     uint32_t watchdog_s = (uint32_t)((outage_ms + 999) / 1000);
-    uint32_t least_s = (uint32_t)((msgwait_least_ms(watchdog_s * INT64_C(1000)) + 999) / 1000);
+    int64_t least_ms = msgwait_least_ms(watchdog_s * INT64_C(1000), MU_GUARD_TIMING_UNTESTED);
 
-    /* The other timeouts are sbd's defaults, and it recommends twice the watchdog's. */
+    /* The other timeouts are sbd's defaults. */
     return (struct mu_sbd_header){.slots_count = MU_SBD_SLOTS_MAX,
                                   .sector_size = sector_size,
                                   .watchdog_s = watchdog_s,
                                   .allocate_s = 2,
                                   .loop_s = 1,
-                                  .msgwait_s = least_s > 2 * watchdog_s ? least_s : 2 * watchdog_s};
+                                  .msgwait_s = (uint32_t)((least_ms + 999) / 1000)};
 }
 
 bool
-mu_sbd_check_msgwait(const struct mu_sbd_header *header, int64_t outage_ms, struct mu_errbuf *err)
+mu_sbd_check_msgwait(const struct mu_sbd_header *header, int64_t outage_ms,
+                     enum mu_guard_timing timing, struct mu_errbuf *err)
 {
-    if (header->msgwait_s * INT64_C(1000) >= msgwait_least_ms(outage_ms)) {
+    int64_t least_ms = msgwait_least_ms(outage_ms, timing);
+
+    if (header->msgwait_s * INT64_C(1000) >= least_ms) {
         return true;
     }
     mu_errbuf_set(err,
                   "its msgwait of %u s is less than the %.1f s that a poison pill can take "
                   "(%.1f s between two reads + %.1f s until a lease that survives an outage of "
-                  "%g s has expired), so \"sbd message\" can return before the node is reset",
-                  header->msgwait_s, (double)msgwait_least_ms(outage_ms) / 1000,
-                  MU_GUARD_PERIOD_MS / 1000.0, (double)mu_guard_wait_ms(outage_ms) / 1000,
-                  (double)outage_ms / 1000);
+                  "%g s has expired%s), so \"sbd message\" can return before the node is reset",
+                  header->msgwait_s, (double)least_ms / 1000, MU_GUARD_PERIOD_MS / 1000.0,
+                  (double)(least_ms - MU_GUARD_PERIOD_MS) / 1000, (double)outage_ms / 1000,
+                  timing == MU_GUARD_TIMING_EXACT  ? ""
+                  : timing == MU_GUARD_TIMING_LATE ? " with a late watchdog"
+                                                   : " with an untested watchdog");
     return false;
 }
 

@@ -59,13 +59,14 @@ enum mu_sbd_part { MU_SBD_NAME, MU_SBD_MAILBOX, MU_SBD_HEARTBEAT };
 /* Returns the number of the sector with that part of slot 'index'. */
 uint32_t mu_sbd_locate(uint32_t index, enum mu_sbd_part part);
 
-/* Returns a header without a UUID whose timeouts fit a lease that survives 'outage_ms'. */
+/* Returns a header without a UUID whose timeouts fit a lease that survives 'outage_ms', even
+ * with a late watchdog. */
 struct mu_sbd_header mu_sbd_make_header(uint32_t sector_size, int64_t outage_ms);
 
 /* Tells whether the header's msgwait covers the reset of a node whose lease survives
  * 'outage_ms'. If not, 'err' has the arithmetic. */
 bool mu_sbd_check_msgwait(const struct mu_sbd_header *header, int64_t outage_ms,
-                          struct mu_errbuf *err);
+                          enum mu_guard_timing timing, struct mu_errbuf *err);
 
 void mu_sbd_encode_header(const struct mu_sbd_header *header, unsigned char *sector);
 

@@ -25,7 +25,8 @@ struct disks {
     const char *paths[MU_GUARD_DISKS_MAX];
     uint32_t count;
     struct mu_lease_policy policy;
-    int64_t armed_ms; /* The longest outage that an armed node survives; or 0. */
+    /* For each timing of a watchdog, the longest outage that such a node survives; or 0. */
+    int64_t armed_ms[MU_GUARD_TIMING_LATE + 1];
 };
 
 static void
@@ -40,9 +41,16 @@ cluster_read(struct disks *disks)
     }
     disks->policy = mu_lease_read_policy(&disks->tool->arena, snapshot->config, mu_tool_now_ms());
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        int64_t outage_ms = mu_lease_read_status(&snapshot->status->nodes[i]).outage_ms;
+        const struct mu_lease_status lease = mu_lease_read_status(&snapshot->status->nodes[i]);
 
-        disks->armed_ms = outage_ms > disks->armed_ms ? outage_ms : disks->armed_ms;
+        /* No watchdog fires sooner than an exact one, so every node counts for that timing. */
+        for (enum mu_guard_timing k = MU_GUARD_TIMING_EXACT; k <= MU_GUARD_TIMING_LATE; k++) {
+            if (lease.outage_ms > disks->armed_ms[k] &&
+                (k == MU_GUARD_TIMING_EXACT ||
+                 mu_text_equal(lease.timing, mu_guard_timing_name(k)))) {
+                disks->armed_ms[k] = lease.outage_ms;
+            }
+        }
     }
 }
 
@@ -167,22 +175,36 @@ disk_print(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resu
     mu_output_print(text.data);
 }
 
+/* Returns why msgwait is too short for the nodes whose watchdog has that timing, or null. */
+static const char *
+msgwait_check(const struct disks *disks, const struct mu_sbd_task_result *result,
+              enum mu_guard_timing timing)
+{
+    int64_t outage_ms = disks->policy.outage_ms > 0 ? disks->policy.outage_ms
+                                                    : result->header.watchdog_s * INT64_C(1000);
+    int64_t armed_ms = disks->armed_ms[timing];
+    struct mu_errbuf err;
+
+    if ((timing != MU_GUARD_TIMING_EXACT && armed_ms == 0) ||
+        mu_sbd_check_msgwait(&result->header, armed_ms > outage_ms ? armed_ms : outage_ms, timing,
+                             &err)) {
+        return NULL;
+    }
+    return mu_text_make(&disks->tool->arena, "%s; run \"muster fence disk create --force\" on it",
+                        err.text);
+}
+
 /* Returns null if there is none. */
 static const char *
 problem_find(const struct disks *disks, const struct mu_sbd_task_result *result)
 {
-    int64_t outage_ms = disks->policy.outage_ms > 0 ? disks->policy.outage_ms
-                                                    : result->header.watchdog_s * INT64_C(1000);
-    struct mu_errbuf err;
+    const char *problem;
 
     if (result->fault.text[0] != '\0') {
         return clean(disks->tool, result->fault.text);
     }
-    outage_ms = disks->armed_ms > outage_ms ? disks->armed_ms : outage_ms;
-    return mu_sbd_check_msgwait(&result->header, outage_ms, &err)
-               ? NULL
-               : mu_text_make(&disks->tool->arena,
-                              "%s; run \"muster fence disk create --force\" on it", err.text);
+    problem = msgwait_check(disks, result, MU_GUARD_TIMING_LATE);
+    return problem ? problem : msgwait_check(disks, result, MU_GUARD_TIMING_EXACT);
 }
 
 static int
@@ -197,6 +219,7 @@ list(const struct disks *disks)
         const struct mu_sbd_task_result *result =
             mu_sbd_task_run(tool, &(struct mu_sbd_task){.kind = MU_SBD_TASK_WATCH, .path = path});
         const char *problem = problem_find(disks, result);
+        const char *doubt = problem ? NULL : msgwait_check(disks, result, MU_GUARD_TIMING_UNTESTED);
 
         json_array_append_new(all, disk_json(tool, path, result, problem));
         if (!tool->is_json && result->fault.text[0] == '\0') {
@@ -205,6 +228,9 @@ list(const struct disks *disks)
         if (problem) {
             mu_tool_warn(tool, "disk \"%s\": %s", path, problem);
             code = MU_TOOL_WARNED;
+        } else if (doubt) {
+            mu_tool_warn(tool, "disk \"%s\": %s, or \"muster fence check --watchdog NODE\"", path,
+                         doubt);
         }
     }
     (void)mu_tool_answer(tool, json_pack("{s:o}", "disks", all));
