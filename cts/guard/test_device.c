@@ -30,6 +30,7 @@ static struct {
     bool needs_running;   /* It refuses a timeout while it is stopped: diag288 under KVM. */
     bool starts_unseen;   /* Setting the timeout starts its timer: diag288 under z/VM. */
     bool is_timer_unseen; /* The timer runs, and the core considers the device stopped. */
+    unsigned ignored;     /* So many starts and stops succeed without effect: a busy BMC. */
 } kernel;
 
 static char directory[MU_GUARD_NAME_SIZE];
@@ -41,6 +42,10 @@ model_answer(unsigned long request, int *value)
 {
     switch (request) {
     case WDIOC_SETOPTIONS:
+        if (kernel.ignored > 0) {
+            kernel.ignored--;
+            return 0;
+        }
         if (*value == WDIOS_DISABLECARD && kernel.is_nowayout) {
             return EBUSY;
         }
@@ -218,6 +223,27 @@ START_TEST(only_known_drivers_are_exact_without_a_test)
 }
 END_TEST
 
+START_TEST(a_busy_bmc_is_not_taken_for_started_or_stopped)
+{
+    int working = dup(watchdog.device.fd);
+    int failing = open(trail.path, O_RDONLY);
+
+    kernel.identity = "IPMI";
+    ck_assert(!device_open(3000, false).fault && working >= 0 && failing >= 0);
+    kernel.ignored = 1;
+    ck_assert(!mu_guardd_watchdog_feed(&watchdog) && kernel.is_running);
+    kernel.ignored = 100;
+    ck_assert(dup2(failing, watchdog.device.fd) >= 0);
+    ck_assert(mu_guardd_watchdog_stop(&watchdog));
+    mu_guardd_watchdog_close(&watchdog);
+    ck_assert(watchdog.device.fd >= 0 && watchdog.stuck_due.ms == 0);
+    kernel.ignored = 1;
+    ck_assert(dup2(working, watchdog.device.fd) >= 0);
+    mu_guardd_watchdog_close(&watchdog);
+    ck_assert(!kernel.is_running && watchdog.device.fd < 0);
+}
+END_TEST
+
 START_TEST(a_driver_needs_the_magic_close)
 {
     kernel.options = WDIOF_SETTIMEOUT;
@@ -294,6 +320,7 @@ main(void)
                         sizeof(ranges) / sizeof(ranges[0]));
     tcase_add_loop_test(all, the_timeout_is_set_while_the_device_runs, 0, 2);
     tcase_add_test(all, only_known_drivers_are_exact_without_a_test);
+    tcase_add_test(all, a_busy_bmc_is_not_taken_for_started_or_stopped);
     tcase_add_test(all, a_driver_needs_the_magic_close);
     tcase_add_test(all, a_watchdog_that_cannot_be_stopped_is_refused_and_fed);
     tcase_add_test(all, sysfs_tells_of_nowayout_before_the_open);

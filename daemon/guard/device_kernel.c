@@ -36,11 +36,13 @@ nowayout_refuse(struct mu_guardd_device *device)
                                  device->path);
 }
 
+static const char IPMI[] = "IPMI";
+
 /* The IPMI driver supports the magic close without announcing it. */
 static bool
 options_check(struct mu_guardd_device *device, unsigned long options, const char *identity)
 {
-    return (options & WDIOF_MAGICCLOSE) || strcmp(identity, "IPMI") == 0 ||
+    return (options & WDIOF_MAGICCLOSE) || strcmp(identity, IPMI) == 0 ||
            mu_guardd_device_fail(device,
                                  "watchdog \"%s\" would stop if muster-guard were killed, because "
                                  "its driver has no magic close; use another device, such as "
@@ -116,24 +118,45 @@ kernel_set_timeout(struct mu_guardd_device *device, int seconds)
     return kernel_get_timeout(device);
 }
 
+static bool
+has_identity(const struct mu_guardd_device *device, const char *identity)
+{
+    struct watchdog_info info = {0};
+
+    return ioctl(device->fd, WDIOC_GETSUPPORT, &info) == 0 &&
+           strcmp((const char *)info.identity, identity) == 0;
+}
+
 /* softdog is a timer of the kernel. cts/lab/vm_self_fencing.py times it and QEMU's i6300esb. */
 static bool
 kernel_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
 {
-    struct watchdog_info info = {0};
-    const char *identity = (const char *)info.identity;
-
     (void)timeout_ms;
-    return ioctl(device->fd, WDIOC_GETSUPPORT, &info) == 0 &&
-           (strcmp(identity, "Software Watchdog") == 0 || strcmp(identity, "i6300ESB timer") == 0);
+    return has_identity(device, "Software Watchdog") || has_identity(device, "i6300ESB timer");
+}
+
+/* ipmi_watchdog reports success for a start or stop that the BMC has refused, so each is sent
+ * twice. Only a keepalive reports a refusal. */
+static bool
+options_set(const struct mu_guardd_device *device, int options)
+{
+    if (has_identity(device, IPMI)) {
+        (void)ioctl(device->fd, WDIOC_SETOPTIONS, &options);
+    }
+    return ioctl(device->fd, WDIOC_SETOPTIONS, &options) == 0;
+}
+
+/* A stop that a busy BMC ignores would leave the timer running without keepalives. */
+static bool
+is_bmc_busy(const struct mu_guardd_device *device)
+{
+    return has_identity(device, IPMI) && write(device->fd, "", 1) < 0 && errno != ENODEV;
 }
 
 static bool
 kernel_feed(struct mu_guardd_device *device, bool must_start)
 {
-    int options = WDIOS_ENABLECARD;
-
-    if (must_start && ioctl(device->fd, WDIOC_SETOPTIONS, &options) < 0) {
+    if (must_start && !options_set(device, WDIOS_ENABLECARD)) {
         return call_fail(device, "start");
     }
     /* Every driver takes a write as a keepalive. It also cancels an earlier magic character. */
@@ -143,9 +166,10 @@ kernel_feed(struct mu_guardd_device *device, bool must_start)
 static bool
 kernel_stop(struct mu_guardd_device *device)
 {
-    int options = WDIOS_DISABLECARD;
-
-    return ioctl(device->fd, WDIOC_SETOPTIONS, &options) == 0 ||
+    if (is_bmc_busy(device)) {
+        return call_fail(device, "stop");
+    }
+    return options_set(device, WDIOS_DISABLECARD) ||
            (errno == EBUSY ? nowayout_refuse(device) : call_fail(device, "stop"));
 }
 
@@ -153,10 +177,13 @@ kernel_stop(struct mu_guardd_device *device)
 static bool
 kernel_release(struct mu_guardd_device *device)
 {
-    int options = WDIOS_DISABLECARD;
-    bool is_marked = write(device->fd, "V", 1) == 1;
+    bool is_marked;
 
-    return ioctl(device->fd, WDIOC_SETOPTIONS, &options) == 0 || errno == ENODEV ||
+    if (is_bmc_busy(device)) {
+        return false;
+    }
+    is_marked = write(device->fd, "V", 1) == 1;
+    return options_set(device, WDIOS_DISABLECARD) || errno == ENODEV ||
            (is_marked && (errno == ENOTTY || errno == EINVAL || errno == EOPNOTSUPP));
 }
 
