@@ -382,15 +382,31 @@ START_TEST(keepalives_may_fail_while_an_earlier_one_lasts)
     ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 0);
     pass(1000);
     keepalives_fail(17);
+    ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 0);
+    ck_assert_ptr_null(take(take_make(11)));
+    ck_assert_int_eq(frames[MU_LINK_WELCOME].welcome.terms.lease_ms, 0);
+    /* The cluster might still rely on the lease. */
+    pass(LEASE_MS);
     ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 1);
 }
 END_TEST
 
-START_TEST(no_work_runs_under_a_watchdog_that_does_not_start)
+START_TEST(a_node_is_unarmed_until_its_watchdog_starts)
 {
+    const struct mu_link_beat *beat = &frames[MU_LINK_BEAT].beat;
+
     arm(false);
-    keepalives_fail(1);
-    ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 1);
+    for (int i = 0; i < 2 * LEASE_MS / 1000; i++) {
+        watchdog_answer("busy");
+        ck_assert(beat->terms.lease_ms == 0 && *beat->fault);
+        grant(beat->number, false);
+        pass(1000);
+    }
+    pass(1000);
+    grant(beat->number, false);
+    pass(1000);
+    ck_assert(beat->terms.lease_ms == LEASE_MS && !*beat->fault);
+    ck_assert_uint_eq(counts[MU_REMOTE_EFFECT_RESET], 0);
 }
 END_TEST
 
@@ -450,7 +466,7 @@ main(void)
     tcase_add_test(tcase, an_empty_node_is_not_reset_and_takes_no_late_work);
     tcase_add_loop_test(tcase, a_restart_does_not_prolong_the_lease, 0, 2);
     tcase_add_test(tcase, keepalives_may_fail_while_an_earlier_one_lasts);
-    tcase_add_test(tcase, no_work_runs_under_a_watchdog_that_does_not_start);
+    tcase_add_test(tcase, a_node_is_unarmed_until_its_watchdog_starts);
     tcase_add_test(tcase, the_terms_allow_for_a_late_watchdog);
     tcase_add_test(tcase, a_node_without_a_watchdog_reports_it_and_is_never_reset);
     tcase_add_test(tcase, a_stop_waits_for_the_cluster_across_a_takeover);

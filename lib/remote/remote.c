@@ -222,7 +222,7 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
                                                       .previous = remote->operations.link,
                                                       .sequence = remote->operations.sequence,
                                                       .processors = remote->processors,
-                                                      .terms = remote->lease.memory.terms}};
+                                                      .terms = mu_remote_lease_get_terms(remote)}};
 
     mu_remote_send(remote, &(struct mu_link_frame){.type = MU_LINK_MOVED});
     mu_remote_hang_up(remote);

@@ -2,7 +2,9 @@
 /* The lease of a remote node, and its watchdog.
  *
  * A lease runs from the moment at which this daemon sent the BEAT that the grant names, so no
- * delay on the link can prolong it. The node reports terms only once it is armed. */
+ * delay on the link can prolong it. The node reports terms only while it is armed and its watchdog
+ * works. If the watchdog fails under work, this daemon still enforces the lease, because the
+ * cluster might not have received that report. */
 
 #include "base/text.h"
 #include "remote/remote_private.h"
@@ -15,6 +17,12 @@ static bool
 is_armed(const struct mu_remote *remote)
 {
     return remote->lease.memory.terms.lease_ms > 0;
+}
+
+struct mu_link_terms
+mu_remote_lease_get_terms(const struct mu_remote *remote)
+{
+    return remote->lease.fault[0] ? (struct mu_link_terms){0} : remote->lease.memory.terms;
 }
 
 static void
@@ -82,7 +90,7 @@ mu_remote_lease_beat(struct mu_remote *remote)
     mu_remote_send(remote,
                    &(struct mu_link_frame){.type = MU_LINK_BEAT,
                                            .beat = {.number = lease->beats_count,
-                                                    .terms = lease->memory.terms,
+                                                    .terms = mu_remote_lease_get_terms(remote),
                                                     .is_empty = !lease->memory.is_holding,
                                                     .received_count = remote->holder.beats_count,
                                                     .fault = lease->fault}});
@@ -124,6 +132,10 @@ extend(struct mu_remote *remote, const struct mu_link_beat *grant)
         mu_remote_trace(remote, MU_TRACE_INFO,
                         "self-fencing is armed: lease %lld s, watchdog timeout %lld s",
                         (long long)(terms.lease_ms / 1000), (long long)(lease->timeout_ms / 1000));
+    }
+    if (lease->fault[0] && !mu_instant_is_due(lease->covered, remote->now)) {
+        mu_remote_trace(remote, MU_TRACE_INFO, "self-fencing is armed again: the watchdog works");
+        lease->fault[0] = '\0';
     }
     if (!mu_link_terms_equal(terms, lease->memory.terms)) {
         remote->holder.beat_due = remote->now;
@@ -167,7 +179,6 @@ feed_retry(struct mu_remote *remote, const char *fault)
         return false;
     }
     mu_remote_trace(remote, MU_TRACE_WARNING, "repeating a failed keepalive: %s", fault);
-    lease->fed = (struct mu_instant){0};
     lease->feed_due = mu_instant_after(remote->now, FEED_AGAIN_MS);
     return true;
 }
@@ -194,24 +205,22 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
         remote->holder.beat_due = remote->now;
         return;
     }
+    lease->fed = (struct mu_instant){0};
     if (feed_retry(remote, fault)) {
         return;
     }
     if (strcmp(lease->fault, fault) != 0) {
         mu_remote_trace(remote, MU_TRACE_ERROR, "cannot arm self-fencing: %s", fault);
+        remote->holder.beat_due = remote->now;
     }
     (void)mu_text_format(lease->fault, sizeof(lease->fault), "%s", fault);
     lease->open_due = mu_instant_after(remote->now, OPEN_AGAIN_MS);
-    if (is_armed(remote) && lease->memory.is_holding) {
-        /* The cluster relies on a reset that nothing would enforce if this daemon hung. */
+    if (!is_armed(remote)) {
+        disarm(remote);
+    } else if (!lease->is_open && lease->memory.is_holding) {
+        /* The former process has left the watchdog running, and nothing can feed it. */
         reset(remote, "the watchdog has failed while the node runs resources");
-        return;
     }
-    if (is_armed(remote)) {
-        mu_remote_hang_up(remote); /* No work that relies on the terms may arrive any more. */
-    }
-    disarm(remote);
-    remote->holder.beat_due = remote->now;
 }
 
 void
@@ -238,6 +247,10 @@ mu_remote_lease_consider(struct mu_remote *remote)
     struct mu_remote_lease *lease = &remote->lease;
     bool must_run = is_armed(remote) && lease->memory.is_holding;
 
+    if (lease->fault[0] && is_armed(remote) && !must_run) {
+        mu_remote_hang_up(remote); /* No work that relies on the terms may arrive any more. */
+        disarm(remote);
+    }
     if (!lease->is_open) {
         return;
     }

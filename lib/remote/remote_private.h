@@ -126,6 +126,8 @@ bool mu_remote_operations_are_busy(const struct mu_remote *remote);
 
 /* remote_lease.c: resets the node if it holds work when its lease ends. */
 void mu_remote_lease_boot(struct mu_remote *remote, const struct mu_remote_memory *memory);
+/* Returns the terms that the cluster may rely on. */
+struct mu_link_terms mu_remote_lease_get_terms(const struct mu_remote *remote);
 /* Sends a BEAT, from which a lease can run. */
 void mu_remote_lease_beat(struct mu_remote *remote);
 void mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat *beat);
