@@ -61,7 +61,7 @@ class RemoteSetup(LabTest):
         self.assertIn("systemctl stop muster-remoted",
                       self.lab.muster("remote1", "cluster", "stop", "--dry-run").stdout)
         self.assertIn("muster-remoted", self.lab.muster("remote1", "version").stdout)
-        self.assertIn("it is a remote node",
+        self.assertIn("self-fencing is off",
                       self.tool("fence", "check", "--watchdog", "remote1").stderr)
         for words in (["add"], ["backup", "/tmp/b"], ["force-start", "--yes"], ["stop", "--all"]):
             self.assertIn("run the command on a cluster node",

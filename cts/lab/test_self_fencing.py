@@ -275,10 +275,33 @@ class Disk(SelfFencing):
 class NoThirdVoter(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(2, "--watchdog")
+        return Lab(2, "--watchdog", remote=1)
+
+    def test_a_remote_node_has_a_shorter_wait_after_its_watchdog_test(self):
+        def status():
+            return " ".join(self.tool("status").stdout.split())
+
+        def wait_ms():
+            return self.status()["cluster"]["self_fencing"].get("remote_failover_ms")
+
+        lab = self.lab
+        lab.watchdog_mode("remote1", "late")
+        lab.cut("remote1")
+        lab.boot("remote1")
+        lab.wait(lambda: "the watchdog is untested" in status(), "status has the notice")
+        self.assertEqual(wait_ms(), 57000)
+        self.assertIn("remote1: the watchdog is untested", self.tool("check").stdout)
+        lab.watchdog_mode("remote1", "ok")
+        done = self.tool("fence", "check", "--watchdog", "--yes", "remote1")
+        self.assertEqual(lab.resets(), ["remote1"], done.stderr)
+        # On a loaded machine, the measured time can be any.
+        self.assertIn("the timeout of watchdog", done.stdout)
+        lab.wait(lambda: done.returncode != 0 or wait_ms() == 45000, "the wait is shorter")
+        self.assertEqual(self.status()["fencing"], [])
 
     def test_nothing_is_armed_and_status_says_why(self):
-        self.assertEqual(self.lab.lease_states("node1"), dict.fromkeys(self.lab.nodes, "unarmed"))
+        self.assertEqual(self.lab.lease_states("node1"),
+                         {"node1": "unarmed", "node2": "unarmed", "remote1": None})
         self.assertIn("needs a third voter", " ".join(self.tool("status").stdout.split()))
 
 

@@ -420,6 +420,46 @@ START_TEST(the_terms_allow_for_a_late_watchdog)
 }
 END_TEST
 
+START_TEST(only_an_empty_node_tests_its_watchdog_and_takes_no_work_meanwhile)
+{
+    const struct mu_remote_event test = {.type = MU_REMOTE_EVENT_TEST};
+
+    arm(false);
+    step(test);
+    ck_assert(mu_remote_check_test(remote) && mu_remote_is_connected(remote));
+    grant(1, true);
+    /* The second round tests a device that has failed the first. */
+    for (unsigned i = 0; i < 2; i++) {
+        counts[MU_REMOTE_EFFECT_WATCHDOG_FEED] = 0;
+        step(test);
+        watchdog_answer(NULL);
+        order(1, "start", "x");
+        pass(15000);
+        ck_assert(take(take_make(11 + i)) && is_watchdog_running);
+        ck_assert(counts[MU_REMOTE_EFFECT_WATCHDOG_FEED] == 1 && !counts[MU_REMOTE_EFFECT_EXEC]);
+        step((struct mu_remote_event){.type = MU_REMOTE_EVENT_WATCHDOG,
+                                      .watchdog = {.fault = "never", .is_refused = true}});
+        ck_assert(!take(take_make(11 + i)) && !is_watchdog_running);
+    }
+}
+END_TEST
+
+START_TEST(the_watchdog_is_described_only_to_an_executor_that_can_decode_it)
+{
+    const struct mu_link_watchdog report = {"iTCO", "untested", ""};
+    struct mu_link_take request = take_make(11);
+
+    grant(1, true);
+    step((struct mu_remote_event){.type = MU_REMOTE_EVENT_WATCHDOG,
+                                  .watchdog = {.timeout_ms = 5000, .report = &report}});
+    ck_assert_str_eq(frames[MU_LINK_BEAT].beat.watchdog.timing, "untested");
+    request.version_max = MU_LINK_VERSION_WATCHDOG - 1;
+    ck_assert_ptr_null(take(request));
+    ck_assert_uint_eq(frames[MU_LINK_WELCOME].welcome.version, request.version_max);
+    ck_assert(!frames[MU_LINK_BEAT].beat.has_watchdog);
+}
+END_TEST
+
 START_TEST(a_node_without_a_watchdog_reports_it_and_is_never_reset)
 {
     grant(1, false);
@@ -468,6 +508,8 @@ main(void)
     tcase_add_test(tcase, keepalives_may_fail_while_an_earlier_one_lasts);
     tcase_add_test(tcase, a_node_is_unarmed_until_its_watchdog_starts);
     tcase_add_test(tcase, the_terms_allow_for_a_late_watchdog);
+    tcase_add_test(tcase, only_an_empty_node_tests_its_watchdog_and_takes_no_work_meanwhile);
+    tcase_add_test(tcase, the_watchdog_is_described_only_to_an_executor_that_can_decode_it);
     tcase_add_test(tcase, a_node_without_a_watchdog_reports_it_and_is_never_reset);
     tcase_add_test(tcase, a_stop_waits_for_the_cluster_across_a_takeover);
     suite_add_tcase(suite, tcase);

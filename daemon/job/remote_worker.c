@@ -30,6 +30,7 @@ struct mu_remote_worker {
     struct mu_arena ledger_arena;
     struct mu_ledger ledger;
     bool is_busy; /* As last reported. */
+    bool is_test_due; /* The watchdog test starts once its reply is sent. */
     struct mu_job_runner *runner;
     struct mu_errbuf runner_error;
     struct mu_load_sampler *sampler;
@@ -218,6 +219,20 @@ dismiss_reply(const struct mu_node_query *query)
     return strdup("{\"dismissed\": true}");
 }
 
+static char *
+watchdog_test_reply(struct mu_remote_worker *worker, const struct mu_node_query *query)
+{
+    const char *refusal = worker->config.check_test(worker->config.user);
+    json_t *facts;
+    char *text;
+
+    worker->is_test_due = !refusal && strcmp(query->text, "start") == 0;
+    facts = json_pack("{s:b, s:s*}", "started", worker->is_test_due, "text", refusal);
+    text = json_dumps(facts, JSON_COMPACT);
+    json_decref(facts);
+    return text;
+}
+
 /* Returns JSON text on the heap, or null if this node has nothing to reply. */
 static char *
 reply_make(struct mu_remote_worker *worker, const struct mu_work_query *asked)
@@ -230,6 +245,9 @@ reply_make(struct mu_remote_worker *worker, const struct mu_work_query *asked)
     }
     if (query.type == MU_NODE_QUERY_HOST_INFO) {
         return host_info_reply(worker, asked);
+    }
+    if (query.type == MU_NODE_QUERY_WATCHDOG_TEST) {
+        return watchdog_test_reply(worker, &query);
     }
     if (query.type == MU_NODE_QUERY_LOGS) {
         return mu_log_exports_reply(worker->logs, query.text);
@@ -271,7 +289,7 @@ on_timer(void *user)
 {
     struct mu_remote_worker *worker = user;
 
-    for (size_t i = 0; i < worker->inbox.count; i++) {
+    for (size_t i = 0; i < worker->inbox.count && !worker->is_test_due; i++) {
         struct mu_arena arena;
 
         mu_arena_init(&arena, ARENA_SIZE_MAX);
@@ -279,6 +297,10 @@ on_timer(void *user)
         mu_arena_done(&arena);
     }
     mu_remote_worker_taken(worker);
+    if (worker->is_test_due) {
+        worker->is_test_due = false;
+        worker->config.start_test(worker->config.user);
+    }
 }
 
 void

@@ -22,6 +22,10 @@ struct mu_remote_worker_config {
     void (*send)(void *user, struct mu_span payload);
     /* Reports whether a run might be active: after each takeover, and when that changes. */
     void (*busy)(void *user, bool is_busy);
+    /* Returns why the watchdog cannot be tested, or null. */
+    const char *(*check_test)(void *user);
+    /* Starts that test, which closes the link. */
+    void (*start_test)(void *user);
     void *user;
 };
 

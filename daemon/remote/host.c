@@ -188,6 +188,18 @@ on_jobs_busy(void *user, bool is_busy)
                                               .is_jobs_busy = is_busy});
 }
 
+static const char *
+on_check_test(void *user)
+{
+    return mu_remote_check_test(((const struct host *)user)->server);
+}
+
+static void
+on_start_test(void *user)
+{
+    host_step(user, &(struct mu_remote_event){.type = MU_REMOTE_EVENT_TEST});
+}
+
 static void
 on_op_result(void *user, const struct mu_exec_result *result)
 {
@@ -248,6 +260,7 @@ lease_open(struct host *host, struct mu_errbuf *err)
     const struct mu_remoted_lease_config config = {
         .loop = host->loop,
         .run_directory = host->config->settings.run_folder,
+        .state_directory = host->config->settings.state_folder,
         .boot_id = host->boot_id,
         .settings_path = host->config->settings_path,
         .is_first_process = host->config->is_first_process,
@@ -329,6 +342,8 @@ host_serve(struct host *host)
                                           .exec = mu_exec_get_config(host->exec),
                                           .send = on_job_payload,
                                           .busy = on_jobs_busy,
+                                          .check_test = on_check_test,
+                                          .start_test = on_start_test,
                                           .user = host});
     server_boot(host);
     mu_notify_ready(&host->notify);

@@ -15,7 +15,39 @@ timer_arm(struct mu_remoted_lease *lease)
 {
     struct mu_instant due = mu_instant_min(lease->watchdog.stuck_due, lease->reset_due);
 
+    due = mu_instant_min(due, lease->notes.test_due);
     mu_loop_timer_arm(&lease->timer, lease->fault[0] ? mu_clock_now() : due);
+}
+
+static void
+answer_report(struct mu_remoted_lease *lease, const struct mu_guard_watchdog *answer)
+{
+    const char *name = lease->watchdog.device.name;
+    const struct mu_link_watchdog report = {name, mu_guard_timing_name(answer->timing),
+                                            lease->notes.last_test};
+    struct mu_remote_event event = {
+        .type = MU_REMOTE_EVENT_WATCHDOG,
+        .watchdog = {.timeout_ms = answer->timeout_ms,
+                     .fault = answer->fault,
+                     .late_ms = mu_guard_firing_ms(answer->timeout_ms, answer->timing) -
+                                answer->timeout_ms,
+                     .is_refused = *name && mu_text_equal(name, lease->notes.refused),
+                     .report = &report}};
+
+    lease->config.step(lease->config.user, &event);
+}
+
+/* A test whose device has not opened is recorded too: the close ends it as interrupted. */
+static void
+open_finish(struct mu_remoted_lease *lease, struct mu_guard_watchdog *answer)
+{
+    const char *name = lease->watchdog.device.name;
+
+    if (lease->is_test) {
+        mu_guardd_notes_start_test(&lease->notes, name, answer->timeout_ms, mu_clock_now());
+    }
+    mu_guardd_notes_apply_test(&lease->notes, name, answer);
+    answer_report(lease, answer);
 }
 
 static void
@@ -38,11 +70,13 @@ on_due(void *user)
         lease->config.step(lease->config.user, &event);
     }
     if (mu_guardd_watchdog_continue(&lease->watchdog, mu_clock_now(), &answer)) {
-        event.watchdog = (struct mu_remote_watchdog){
-            .timeout_ms = answer.timeout_ms,
-            .fault = answer.fault,
-            .late_ms = mu_guard_firing_ms(answer.timeout_ms, answer.timing) - answer.timeout_ms};
-        lease->config.step(lease->config.user, &event);
+        open_finish(lease, &answer);
+    }
+    answer = (struct mu_guard_watchdog){
+        .fault = lease->has_watchdog ? mu_guardd_notes_continue(&lease->notes, mu_clock_now())
+                                     : NULL};
+    if (answer.fault) {
+        answer_report(lease, &answer);
     }
     timer_arm(lease);
 }
@@ -65,7 +99,7 @@ mu_remoted_lease_open(struct mu_remoted_lease *lease, const struct mu_remoted_le
     int error;
 
     lease->config = *config;
-    lease->reset_due = MU_INSTANT_NEVER;
+    lease->reset_due = lease->notes.test_due = MU_INSTANT_NEVER;
     mu_loop_timer_init(&lease->timer, config->loop, on_due, lease);
     (void)mu_text_format(directory, sizeof(directory), "%s/remoted", config->run_directory);
     error = mu_guardd_memory_open(directory, config->boot_id, &lease->memory, err);
@@ -137,12 +171,18 @@ mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_
         mu_guardd_watchdog_init(watchdog,
                                 &(struct mu_guardd_choice){.config = lease->config.settings_path},
                                 &lease->memory->trail);
+        mu_guardd_notes_read(&lease->notes, lease->config.state_directory);
+        mu_guardd_notes_begin(&lease->notes, lease->config.boot_id);
         lease->has_watchdog = true;
     }
     if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_OPEN) {
-        const struct mu_guardd_open request = {.timeout_ms = effect->watchdog.timeout_ms,
-                                               .is_running = effect->watchdog.is_running};
+        struct mu_guardd_open request = {.timeout_ms = effect->watchdog.timeout_ms,
+                                         .is_running = effect->watchdog.is_running};
 
+        lease->is_test = effect->watchdog.is_test;
+        if (!lease->is_test) {
+            memcpy(request.refused, lease->notes.refused, sizeof(request.refused));
+        }
         mu_guardd_watchdog_open(watchdog, &request);
     } else if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_FEED) {
         fault = mu_guardd_watchdog_feed(watchdog);
@@ -150,6 +190,7 @@ mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_
         fault = mu_guardd_watchdog_stop(watchdog);
     } else if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_CLOSE) {
         mu_guardd_watchdog_close(watchdog);
+        mu_guardd_notes_cancel_test(&lease->notes);
     } else {
         reset(lease);
     }
@@ -170,6 +211,12 @@ mu_remoted_lease_finish(struct mu_remoted_lease *lease)
 {
     struct mu_guard_watchdog answer;
 
+    /* The reset after an unfinished record would count as a pass. */
+    if (lease->is_test) {
+        mu_guardd_watchdog_close(&lease->watchdog);
+        mu_guardd_notes_cancel_test(&lease->notes);
+        mu_guardd_notes_flush(&lease->notes, mu_clock_unslewed().ms + FINISH_MS);
+    }
     if (lease->watchdog.must_close &&
         mu_guardd_worker_wait(&lease->watchdog.worker, mu_clock_unslewed().ms + FINISH_MS)) {
         (void)mu_guardd_watchdog_continue(&lease->watchdog, mu_clock_now(), &answer);

@@ -7,6 +7,7 @@
  *
  * Invariant: no device is touched before the server asks for it. */
 
+#include "daemon/guard/notes.h"
 #include "daemon/guard/watchdog.h"
 #include "remote/remote.h"
 #include "sys/loop.h"
@@ -14,6 +15,7 @@
 struct mu_remoted_lease_config {
     struct mu_loop *loop;
     const char *run_directory;
+    const char *state_directory;
     const char *boot_id;
     const char *settings_path; /* Names the device. It must outlive the process. */
     bool is_first_process;     /* No process of an earlier run is left. */
@@ -27,7 +29,9 @@ struct mu_remoted_lease {
     struct mu_remoted_lease_config config;
     struct mu_guardd_memory *memory;
     struct mu_guardd_watchdog watchdog;
-    bool has_watchdog;
+    struct mu_guardd_notes notes; /* Only for the test of the watchdog. */
+    bool has_watchdog;            /* These two are initialized. */
+    bool is_test;                 /* Of the newest open. */
     struct mu_loop_timer timer;
     struct mu_instant reset_due;     /* When a node that still runs is reset once more. */
     char fault[MU_GUARD_TEXT_SIZE]; /* Of a keepalive, until it is reported. */

@@ -6,6 +6,7 @@
  * gave this member the link. */
 
 #include "base/text.h"
+#include "model/lease.h"
 #include "model/remote_lease.h"
 #include "node/core_private.h"
 #include "node/work.h"
@@ -13,6 +14,8 @@
 
 /* The first BEAT frames that may hasten a grant: the watchdog is opened, then the node armed. */
 static const uint32_t HASTE_COUNT_MAX = 4;
+/* Limits the rate at which a remote node can change the state. */
+static const int64_t PUBLISH_MS = 2000;
 
 static bool
 is_empty(struct mu_core *core, struct mu_core_link *link, const struct mu_state_node *node)
@@ -101,6 +104,31 @@ fault_note(struct mu_core *core, struct mu_core_link *link, const struct mu_stat
     link->lease.has_fault = *fault != '\0';
 }
 
+/* A known device without a test needs no attribute, which spares large clusters the messages. */
+static void
+watchdog_publish(struct mu_core *core, struct mu_core_link *link, const struct mu_state_node *node,
+                 const struct mu_link_watchdog *watchdog)
+{
+    bool is_notable = *watchdog->timing || *watchdog->last_test;
+    struct mu_pair wanted[] = {{MU_LEASE_ATTRIBUTE_WATCHDOG, is_notable ? watchdog->name : ""},
+                               {MU_LEASE_ATTRIBUTE_TIMING, watchdog->timing},
+                               {MU_LEASE_ATTRIBUTE_TEST, watchdog->last_test}};
+
+    if (core->phase != MU_CORE_ACTIVE || link->phase != MU_LINK_PHASE_UP ||
+        !mu_instant_is_due(link->lease.publish_due, core->now)) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++) {
+        struct mu_pair *one = &wanted[i];
+
+        one->value = *one->value ? mu_text_clean(&core->scratch, one->value, MU_TEXT_LINE) : NULL;
+        if (!mu_text_equal_or_null(one->value, mu_state_get_attribute(node, one->name))) {
+            mu_outbox_send_attribute(core, node->name, one);
+            link->lease.publish_due = mu_instant_after(core->now, PUBLISH_MS);
+        }
+    }
+}
+
 void
 mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
                       const struct mu_link_beat *beat)
@@ -120,6 +148,9 @@ mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
     }
     lease->is_holding = !beat->is_empty;
     fault_note(core, link, node, beat->fault);
+    if (beat->has_watchdog) {
+        watchdog_publish(core, link, node, &beat->watchdog);
+    }
     grant_advance(core, lease);
     if (lease->waiting_number == 0 || lease->waiting_round == core->links.round) {
         lease->waiting_number = beat->number;

@@ -33,6 +33,7 @@ struct mu_link_lease {
     bool is_holding;            /* Likewise. */
     bool has_fault;             /* It cannot be armed. */
     bool is_fault_logged;
+    struct mu_instant publish_due; /* The attributes of its watchdog are not sent before. */
     bool is_awaiting;        /* It is not armed, and gets a BEAT once a grant is possible. */
     uint32_t haste_count;    /* How often that was so. */
     uint64_t waiting_number; /* A BEAT that no LINKS has confirmed yet; or 0. */

@@ -123,6 +123,12 @@ beat_visit(struct mu_archive *archive, struct mu_link_beat *beat)
     mu_archive_bool(archive, &beat->is_empty);
     mu_archive_u64(archive, &beat->received_count);
     text_visit(archive, &beat->fault, MU_CHANGE_TEXT_SIZE_MAX);
+    beat->has_watchdog = mu_archive_more(archive, beat->has_watchdog);
+    if (beat->has_watchdog) {
+        text_visit(archive, &beat->watchdog.name, MU_CHANGE_TEXT_SIZE_MAX);
+        text_visit(archive, &beat->watchdog.timing, MU_NAME_SIZE_MAX);
+        text_visit(archive, &beat->watchdog.last_test, MU_CHANGE_TEXT_SIZE_MAX);
+    }
 }
 
 static void

@@ -19,8 +19,9 @@
 #include "model/exec_request.h"
 
 enum {
-    MU_LINK_VERSION = 1,     /* The newest that this release supports. */
+    MU_LINK_VERSION = 2,     /* The newest that this release supports. */
     MU_LINK_VERSION_MIN = 1, /* The oldest. */
+    MU_LINK_VERSION_WATCHDOG = 2, /* A BEAT can describe the watchdog. */
     MU_LINK_PORT = 3121,
     MU_LINK_SIZE_MAX = 4 << 20,        /* From an executor. */
     MU_LINK_REMOTE_SIZE_MAX = 1 << 20, /* From a remote daemon. */
@@ -83,12 +84,21 @@ struct mu_link_welcome {
     struct mu_link_terms terms; /* In force. */
 };
 
+/* For users only; as in struct mu_lease_status. */
+struct mu_link_watchdog {
+    const char *name;
+    const char *timing;
+    const char *last_test;
+};
+
 struct mu_link_beat {
     uint64_t number;             /* R: counts up. E: the BEAT from which a lease runs; or 0. */
     struct mu_link_terms terms; /* R: in force. E: granted, unless 'number' is 0. */
     bool is_empty;               /* Nothing runs on the node, and nothing is about to. */
     uint64_t received_count;     /* R: the BEAT frames that it has read on this link. */
     const char *fault;           /* R: why the wanted terms are not in force; or empty. */
+    bool has_watchdog;           /* R: it has tried to open its watchdog. */
+    struct mu_link_watchdog watchdog;
 };
 
 /* With a sequence, an operation runs at most once however often it is sent. */

@@ -194,6 +194,9 @@ take_validate(struct mu_remote *remote, const struct mu_link_take *take)
                             remote->cluster, take->cluster,
                             remote->binding_path ? remote->binding_path : "its cluster binding");
     }
+    if (remote->lease.is_testing) {
+        return "the node is testing its watchdog; wait until it has rebooted";
+    }
     if (is_held && !holder->is_released && strcmp(holder->node, take->node) != 0) {
         return mu_text_make(arena,
                             "the machine is already connected as node \"%s\"; correct the address "
@@ -214,8 +217,9 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
             const struct mu_link_take *take)
 {
     struct mu_remote_holder *holder = &remote->holder;
+    uint32_t version = take->version_max < MU_LINK_VERSION ? take->version_max : MU_LINK_VERSION;
     const struct mu_link_frame welcome = {.type = MU_LINK_WELCOME,
-                                          .welcome = {.version = MU_LINK_VERSION,
+                                          .welcome = {.version = version,
                                                       .release = remote->release,
                                                       .boot_id = remote->boot_id,
                                                       .incarnation = remote->incarnation,
@@ -230,7 +234,8 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
         remote->cluster = mu_arena_strdup(&remote->own, take->cluster);
         mu_remote_add(remote, MU_REMOTE_EFFECT_BIND)->text = remote->cluster;
     }
-    *holder = (struct mu_remote_holder){.id = caller->id, .link = take->link, .heard = remote->now};
+    *holder = (struct mu_remote_holder){
+        .version = version, .id = caller->id, .link = take->link, .heard = remote->now};
     (void)mu_text_format(holder->node, sizeof(holder->node), "%s", take->node);
     (void)mu_text_format(holder->executor, sizeof(holder->executor), "%s", take->executor);
     caller->id = 0;
@@ -426,6 +431,9 @@ event_dispatch(struct mu_remote *remote, const struct mu_remote_event *event)
         if (event->is_jobs_busy) {
             mu_remote_lease_hold(remote);
         }
+        break;
+    case MU_REMOTE_EVENT_TEST:
+        mu_remote_lease_test(remote);
         break;
     case MU_REMOTE_EVENT_WATCHDOG:
         mu_remote_lease_watchdog(remote, &event->watchdog);

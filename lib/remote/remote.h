@@ -39,7 +39,8 @@ enum mu_remote_event_type {
     MU_REMOTE_EVENT_JOB,       /* 'call': send a JOB frame; dropped without an executor. */
     MU_REMOTE_EVENT_JOBS_BUSY, /* 'is_jobs_busy': runs of jobs count as work. */
     MU_REMOTE_EVENT_ASK,       /* 'call': send an ASK frame; dropped without an executor. */
-    MU_REMOTE_EVENT_WATCHDOG,  /* 'watchdog': answers WATCHDOG_OPEN, or a FEED has failed. */
+    MU_REMOTE_EVENT_WATCHDOG,  /* 'watchdog': answers WATCHDOG_OPEN; a FEED or test has failed. */
+    MU_REMOTE_EVENT_TEST,      /* Let the watchdog fire, unless mu_remote_check_test() refuses. */
 };
 
 struct mu_remote_boot {
@@ -72,6 +73,9 @@ struct mu_remote_watchdog {
     bool is_running;    /* The effect: a former process has left it running; change nothing. */
     const char *fault;  /* The event: null, or cause and remedy. */
     int64_t late_ms;    /* The event: the device might fire so long after its timeout. */
+    bool is_test;       /* The effect: accept a refused device, and time the reset. */
+    bool is_refused;    /* The event: the fault is that the device has failed a test. */
+    const struct mu_link_watchdog *report; /* The event: null if it is unchanged. */
 };
 
 struct mu_remote_event {
@@ -147,6 +151,10 @@ void mu_remote_step(struct mu_remote *remote, const struct mu_remote_event *even
 
 /* Returns when the next TIMER is due, or MU_INSTANT_NEVER. */
 struct mu_instant mu_remote_deadline(const struct mu_remote *remote);
+
+/* Returns why the watchdog cannot be tested now, or null. During a test the node accepts no link,
+ * so that no work arrives. */
+const char *mu_remote_check_test(const struct mu_remote *remote);
 
 /* Tells whether an executor commands the node now. */
 bool mu_remote_is_connected(const struct mu_remote *remote);

@@ -7,6 +7,7 @@
  * cluster might not have received that report. */
 
 #include "base/text.h"
+#include "model/remote_lease.h"
 #include "remote/remote_private.h"
 
 static const int64_t FEED_MS = 1000;
@@ -46,8 +47,8 @@ watchdog_open(struct mu_remote *remote, int64_t timeout_ms, bool is_running)
 
     lease->is_opening = true;
     lease->is_running = is_running;
-    mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_OPEN)->watchdog =
-        (struct mu_remote_watchdog){.timeout_ms = timeout_ms, .is_running = is_running};
+    mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_OPEN)->watchdog = (struct mu_remote_watchdog){
+        .timeout_ms = timeout_ms, .is_running = is_running, .is_test = lease->is_testing};
 }
 
 static void
@@ -63,7 +64,7 @@ disarm(struct mu_remote *remote)
     if (lease->is_open || lease->is_opening) {
         (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_CLOSE);
     }
-    lease->is_open = lease->is_opening = lease->is_running = false;
+    lease->is_open = lease->is_opening = lease->is_running = lease->is_testing = false;
 }
 
 void
@@ -84,16 +85,18 @@ void
 mu_remote_lease_beat(struct mu_remote *remote)
 {
     struct mu_remote_lease *lease = &remote->lease;
+    const struct mu_link_beat beat = {
+        .number = ++lease->beats_count,
+        .terms = mu_remote_lease_get_terms(remote),
+        .is_empty = !lease->memory.is_holding,
+        .received_count = remote->holder.beats_count,
+        .fault = lease->fault,
+        .has_watchdog = lease->has_report && remote->holder.version >= MU_LINK_VERSION_WATCHDOG,
+        .watchdog = {lease->name, lease->timing, lease->last_test}};
 
-    lease->beats[++lease->beats_count % MU_REMOTE_BEATS_MAX] = remote->now;
+    lease->beats[beat.number % MU_REMOTE_BEATS_MAX] = remote->now;
     remote->holder.beat_due = mu_instant_after(remote->now, MU_LINK_BEAT_MS);
-    mu_remote_send(remote,
-                   &(struct mu_link_frame){.type = MU_LINK_BEAT,
-                                           .beat = {.number = lease->beats_count,
-                                                    .terms = mu_remote_lease_get_terms(remote),
-                                                    .is_empty = !lease->memory.is_holding,
-                                                    .received_count = remote->holder.beats_count,
-                                                    .fault = lease->fault}});
+    mu_remote_send(remote, &(struct mu_link_frame){.type = MU_LINK_BEAT, .beat = beat});
 }
 
 static void
@@ -183,6 +186,42 @@ feed_retry(struct mu_remote *remote, const char *fault)
     return true;
 }
 
+const char *
+mu_remote_check_test(const struct mu_remote *remote)
+{
+    const struct mu_remote_lease *lease = &remote->lease;
+
+    if (lease->memory.is_holding || mu_remote_operations_are_busy(remote)) {
+        return "it might run resources or jobs; drain it first";
+    }
+    if (lease->fault[0]) {
+        return lease->is_refused ? NULL : lease->fault;
+    }
+    return is_armed(remote) ? NULL : "it is not armed; see \"muster fence check\"";
+}
+
+void
+mu_remote_lease_test(struct mu_remote *remote)
+{
+    if (mu_remote_check_test(remote)) {
+        return;
+    }
+    mu_remote_trace(remote, MU_TRACE_WARNING, "testing the watchdog, which resets this node");
+    mu_remote_hang_up(remote);
+    disarm(remote);
+    remote->lease.is_testing = true;
+    watchdog_open(remote, MU_REMOTE_LEASE_WATCHDOG_MS, false);
+}
+
+static void
+report_keep(struct mu_remote_lease *lease, const struct mu_link_watchdog *report)
+{
+    lease->has_report = true;
+    (void)mu_text_format(lease->name, sizeof(lease->name), "%s", report->name);
+    (void)mu_text_format(lease->timing, sizeof(lease->timing), "%s", report->timing);
+    (void)mu_text_format(lease->last_test, sizeof(lease->last_test), "%s", report->last_test);
+}
+
 void
 mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchdog *event)
 {
@@ -192,10 +231,17 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
     if (!lease->is_opening && !lease->is_open) {
         return;
     }
+    if (event->report) {
+        report_keep(lease, event->report);
+    }
+    lease->is_refused = event->is_refused;
     if (!fault && event->timeout_ms <= 0) {
         fault = "the watchdog reports no timeout; use another watchdog device";
     }
     if (!fault) {
+        if (lease->is_testing) {
+            (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_FEED);
+        }
         lease->is_opening = false;
         lease->is_open = true;
         lease->timeout_ms = event->timeout_ms;

@@ -22,6 +22,7 @@ struct mu_remote_caller {
 
 /* The link that commands the node, or the last one that did. */
 struct mu_remote_holder {
+    uint32_t version; /* Of the link. */
     uint64_t id; /* 0: it is closed. */
     struct mu_link_number link;
     char node[MU_NAME_SIZE_MAX]; /* Empty before the first TAKE. */
@@ -76,6 +77,12 @@ struct mu_remote_lease {
     struct mu_instant covered; /* Until then the keepalives before it last; 0: there are none. */
     struct mu_instant open_due; /* After a fault: when to try again. */
     char fault[MU_CHANGE_TEXT_SIZE_MAX];
+    bool is_refused; /* That fault is a failed test. */
+    bool is_testing;
+    bool has_report; /* The following are set; see struct mu_link_watchdog. */
+    char name[MU_CHANGE_TEXT_SIZE_MAX];
+    char timing[MU_NAME_SIZE_MAX];
+    char last_test[MU_CHANGE_TEXT_SIZE_MAX];
 };
 
 struct mu_remote {
@@ -134,6 +141,7 @@ void mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat
 /* Work is about to start. */
 void mu_remote_lease_hold(struct mu_remote *remote);
 void mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchdog *event);
+void mu_remote_lease_test(struct mu_remote *remote);
 /* Called before every event. */
 void mu_remote_lease_expire(struct mu_remote *remote);
 /* Called after every event. */

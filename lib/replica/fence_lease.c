@@ -24,8 +24,14 @@ mu_fence_lease_status(const struct mu_state_node *node)
         .attributes = node->attributes,
         .attributes_count = node->is_remote ? 0 : node->attributes_count});
 
-    /* A remote node can set its own attributes, so only its row counts. */
+    /* A remote node can set its own attributes, so only its row counts for decisions. */
     if (node->is_remote) {
+        const struct mu_lease_status shown = mu_lease_read_status(&(struct mu_status_node){
+            .attributes = node->attributes, .attributes_count = node->attributes_count});
+
+        status.watchdog = shown.watchdog;
+        status.timing = shown.timing;
+        status.last_test = shown.last_test;
         status.state = node->remote.lease_wait_ms > 0 ? MU_LEASE_ARMED : MU_LEASE_UNARMED;
         status.outage_ms = node->remote.lease_ms;
         status.wait_ms = node->remote.lease_wait_ms;

@@ -296,6 +296,8 @@ node_add(const struct mu_sight *sight, const struct mu_leases *leases,
 
     if (fencing.covered != MU_CONFIG_NONE && sight->is_quorate) {
         lease = mu_self_fencing_check_node(leases, fencing.covered, !fencing.fault, arena);
+    } else if (node->is_remote && node->executor_id != 0) {
+        lease = mu_self_fencing_check_remote(node, arena);
     }
     if (lease.text) {
         *mu_vec_add(arena, list) = lease;

@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "replica/fence_lease.h"
 #include "replica/remotes.h"
 #include "show/show.h"
 
@@ -96,6 +97,8 @@ mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_no
                               json_boolean(is_paused && mu_remotes_is_unreachable(node)));
     (void)json_object_set_new(entry, "armed",
                               json_boolean(node->executor_id != 0 && node->remote.watchdog_ms > 0));
+    (void)json_object_set_new(entry, "last_test",
+                              text_build(mu_fence_lease_status(node).last_test, arena));
 }
 
 /* A reason that the remote daemon or the transport has worded can bring its own remedy. */

@@ -5,6 +5,7 @@
 
 #include "base/seconds.h"
 #include "base/text.h"
+#include "replica/fence_lease.h"
 #include "show/show.h"
 
 static const char subject[] = "self-fencing";
@@ -200,6 +201,21 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
         hazard.remedy = advice.remedy;
     }
     return hazard;
+}
+
+struct mu_hazard
+mu_self_fencing_check_remote(const struct mu_state_node *node, struct mu_arena *arena)
+{
+    const struct mu_lease_status status = mu_fence_lease_status(node);
+    const struct mu_leases_advice advice =
+        mu_leases_advise_on_watchdog(status.timing, status.wait_ms, arena);
+
+    return (struct mu_hazard){.what = subject,
+                              .node = node->name,
+                              .text = advice.text,
+                              .remedy = advice.remedy,
+                              .is_of_lease = true,
+                              .is_intended = true};
 }
 
 const char *

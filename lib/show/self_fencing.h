@@ -27,4 +27,8 @@ struct mu_hazard mu_self_fencing_check_node(const struct mu_leases *leases, uint
 const char *mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target,
                                           struct mu_arena *arena);
 
+/* Returns the notice on the watchdog of a connected remote node; without a text if it has none. */
+struct mu_hazard mu_self_fencing_check_remote(const struct mu_state_node *node,
+                                              struct mu_arena *arena);
+
 #endif /* MU_SHOW_SELF_FENCING_H */

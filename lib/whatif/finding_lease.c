@@ -47,16 +47,16 @@ void
 mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_findings *findings)
 {
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &leases->snapshot->status->nodes[i];
         struct mu_leases_advice advice = {0};
 
-        if (leases->nodes[i].is_member) {
-            advice = mu_leases_advise_on_watchdog(leases->nodes[i].status.timing,
+        if (leases->nodes[i].is_member || node->is_armed) {
+            advice = mu_leases_advise_on_watchdog(mu_lease_read_status(node).timing,
                                                   mu_leases_get_times(leases, i).failover_ms,
                                                   findings->arena);
         }
         if (advice.text) {
-            mu_finding_add(findings, MU_RISK_LOW, leases->snapshot->status->nodes[i].name,
-                           advice.remedy, "%s", advice.text);
+            mu_finding_add(findings, MU_RISK_LOW, node->name, advice.remedy, "%s", advice.text);
         }
     }
 }

@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "show/hazard.h"
@@ -21,10 +22,13 @@
 
 /* A server can need ten minutes to boot. */
 enum { RETURN_MS = 15 * 60 * 1000, RESULT_SIZE = 1024 };
+/* A remote node learns only from its next beat that it was drained. */
+enum { REMOTE_TRIES = 8, REMOTE_PAUSE_US = 400000 };
 
 struct test {
     const char *node;
     const char *watchdog;
+    bool is_remote;
     char result[RESULT_SIZE]; /* The guard's newest; see muster-guard(8). */
 };
 
@@ -137,15 +141,11 @@ node_check(struct mu_tool *tool, struct test *test, const json_t *status,
     const struct mu_votes *votes = mu_hazard_read(cluster, &tool->arena).votes;
     struct mu_leases *leases = mu_leases_make(&tool->arena, snapshot, votes);
     uint32_t index = mu_status_find_node(snapshot->status, test->node);
+    struct mu_lease_status lease;
     int code;
 
     if (index == MU_CONFIG_NONE) {
         return mu_error_no_node(tool, test->node);
-    }
-    if (snapshot->status->nodes[index].is_remote) {
-        return refuse(tool, test,
-                      "it is a remote node; to see its watchdog fire, run a job on the node and "
-                      "disconnect its network");
     }
     if (!leases) {
         return refuse(tool, test, "self-fencing is off; set the property self-fencing=true");
@@ -153,14 +153,20 @@ node_check(struct mu_tool *tool, struct test *test, const json_t *status,
     if (mu_field_is(cluster, "local", test->node)) {
         return refuse(tool, test, "this command would be reset with it; run it on another node");
     }
-    if (!leases->nodes[index].is_member) {
+    test->is_remote = snapshot->status->nodes[index].is_remote;
+    if (test->is_remote ? !mu_field_is_true(mu_live_node(status, test->node), "online")
+                        : !leases->nodes[index].is_member) {
         return refuse(tool, test, "it is not online; start it first");
     }
-    test->watchdog = leases->nodes[index].status.watchdog;
-    mu_text_format(test->result, sizeof(test->result), "%s", leases->nodes[index].status.last_test);
+    lease = mu_lease_read_status(&snapshot->status->nodes[index]);
+    test->watchdog = lease.watchdog;
+    mu_text_format(test->result, sizeof(test->result), "%s", lease.last_test);
     code = resources_check(tool, test, status);
     code = code ? code : jobs_check(tool, test);
-    code = code ? code : quorum_check(tool, test, votes);
+    if (code || test->is_remote) {
+        return code;
+    }
+    code = quorum_check(tool, test, votes);
     return code ? code : leases_check(tool, test, leases);
 }
 
@@ -192,11 +198,23 @@ node_ask(struct mu_tool *tool, const struct test *test, const char *verb)
         return code;
     }
     mu_text_format(query.node, sizeof(query.node), "%s", test->node);
-    code = mu_machines_ask(tool, ipc, &query, &machines);
+    for (unsigned tries = 1;; tries++) {
+        code = mu_machines_ask(tool, ipc, &query, &machines);
+        facts = json_object_get(mu_field_find(machines, "node", test->node), "facts");
+        if (code || !test->is_remote || !mu_field_text(facts, "text") || tries == REMOTE_TRIES) {
+            break;
+        }
+        json_decref(machines);
+        machines = NULL;
+        (void)usleep(REMOTE_PAUSE_US);
+    }
     mu_connection_close(ipc);
-    facts = json_object_get(mu_field_find(machines, "node", test->node), "facts");
     if (!code && mu_field_text(facts, "text") && !mu_field_is_true(facts, "started")) {
         code = refuse(tool, test, "%s", mu_field_text(facts, "text"));
+    } else if (!code && test->is_remote && strcmp(verb, "try") == 0 &&
+               !json_object_get(facts, "started")) {
+        code = refuse(tool, test,
+                      "it does not answer; upgrade Muster on it and on the cluster nodes");
     }
     json_decref(machines);
     return code;
@@ -214,8 +232,9 @@ static bool
 is_finished(const json_t *status, void *context)
 {
     struct test *test = context;
+    const json_t *node = mu_live_node(status, test->node);
     const char *result =
-        mu_field_text(json_object_get(mu_live_node(status, test->node), "lease"), "last_test");
+        mu_field_text(test->is_remote ? node : json_object_get(node, "lease"), "last_test");
 
     if (!result || result_is(result, "running") || strcmp(result, test->result) == 0) {
         return false;

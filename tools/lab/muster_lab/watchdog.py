@@ -14,7 +14,7 @@ import socket
 import time
 
 # What the stand-in can be told over its control socket.
-MODES = ("ok", "never")
+MODES = ("ok", "late", "never")
 PAUSE, RESUME = "pause", "resume"
 TIMEOUT_S_DEFAULT = 60
 TIMEOUT_S_MAX = 65535
@@ -70,7 +70,10 @@ class StandIn:
     def left_s(self) -> float | None:
         if self.due is None or self.paused_at is not None or self.mode == "never":
             return None
-        return max(0.0, self.due - time.monotonic())
+        return max(0.0, self.due + self.late_s() - time.monotonic())
+
+    def late_s(self) -> int:
+        return self.timeout_s if self.mode == "late" else 0
 
     def read(self, source: socket.socket) -> None:
         if source is self.server:
@@ -125,7 +128,7 @@ class StandIn:
             case ["get"]:
                 return f"ok {self.timeout_s}"
             case ["fires"]:
-                return f"ok {self.timeout_s * 1000}"
+                return f"ok {(self.timeout_s + self.late_s()) * 1000}"
             case ["feed"]:
                 self.due = time.monotonic() + self.timeout_s
             case ["stop"]:
