@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node/fallback.h"
 
+#include <string.h>
+
 #include "node/core_private.h"
 
 /* The slowest disk of a healthy cluster is behind for a moment after each change. */
@@ -13,6 +15,7 @@ fallback_visit(struct mu_archive *archive, struct mu_core_fallback *fallback)
     mu_archive_u64(archive, &fallback->disk_digest.low);
     mu_archive_u64(archive, &fallback->index);
     mu_archive_span(archive, &fallback->record);
+    mu_archive_span(archive, &fallback->kept);
 }
 
 static struct mu_digest
@@ -38,6 +41,7 @@ fallback_make(struct mu_core *core)
 
     mu_arena_reset(&fallback->arena);
     fallback->record = mu_storage_encode_state(core, &fallback->arena);
+    fallback->kept = mu_storage_encode_tickets(core, &fallback->arena);
     fallback->index = mu_state_sequence(&core->state);
     fallback->disk_digest = disk_digest(core);
     fallback->disk_index = core->storage.record.base.index;
@@ -54,6 +58,18 @@ is_disk_behind(const struct mu_core *core, uint64_t index)
     return disk->bytes.size > 0 && disk->place.index < index &&
            mu_state_epoch_generation(disk->place.epoch) ==
                mu_state_epoch_generation(core->state.epoch);
+}
+
+/* A change of a ticket advances the sequence. */
+static bool
+has_current_tickets(struct mu_core *core)
+{
+    const struct mu_span kept = core->fallback.kept;
+    const struct mu_span current = core->fallback.index == mu_state_sequence(&core->state)
+                                       ? kept
+                                       : mu_storage_encode_tickets(core, &core->scratch);
+
+    return current.size == kept.size && memcmp(current.data, kept.data, kept.size) == 0;
 }
 
 /* No deadline of its own: a TICK comes every second. */
@@ -76,7 +92,8 @@ mu_fallback_consider(struct mu_core *core)
     if (is_disk_behind(core, fallback->needed_index)) {
         bool has_failed = !mu_instant_is_due(storage->config_hold, core->now);
         bool is_current = fallback->record.size > 0 && fallback->index >= fallback->needed_index &&
-                          fallback->disk_index == storage->record.base.index;
+                          fallback->disk_index == storage->record.base.index &&
+                          has_current_tickets(core);
 
         if (!is_current && (has_failed || mu_instant_is_due(fallback->disk_overdue, core->now))) {
             fallback_make(core);

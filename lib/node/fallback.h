@@ -16,6 +16,7 @@
 struct mu_core_fallback {
     struct mu_arena arena;          /* Holds 'record'. */
     struct mu_span record;          /* In the format of the disk; empty if there is none. */
+    struct mu_span kept;            /* What stands beside the promise, with newer tickets. */
     uint64_t index;                 /* The place of 'record' in the sequence of what is stored. */
     struct mu_digest disk_digest;   /* Of the disk record beside which it was made. */
     uint64_t disk_index;            /* The index of that disk record. */

@@ -90,6 +90,8 @@ mu_gather_hello(struct mu_core *core)
         hello.is_outvoted = core->membership.is_outvoted;
         hello.digest_high = digest.high;
         hello.digest_low = digest.low;
+    } else if (core->feature_level >= MU_FEATURE_FALLBACK && mu_fallback_find(core).size > 0) {
+        hello.state_index = core->fallback.index; /* Older daemons ignore it. */
     }
     core->membership.is_hello_sent = true;
     core->membership.hello_due = mu_instant_after(core->now, HELLO_AGAIN_MS);
@@ -350,6 +352,27 @@ disk_precedes(const struct mu_core_hello *a, const struct mu_core_hello *b)
                : a->node_id < b->node_id;
 }
 
+/* Returns the node with the newest fallback that is ahead of 'disk'; or else 'disk'. A fallback
+ * is committed, so within a generation its index alone ranks it. */
+static const struct mu_core_hello *
+fallback_choose(const struct mu_core *core, const struct mu_core_hello *disk)
+{
+    const struct mu_core_hello *best = NULL;
+
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *at = &core->membership.hellos[i];
+
+        if (!at->body.is_hot && at->body.state_index > disk->body.durable_index &&
+            mu_state_epoch_generation(at->body.durable_epoch) ==
+                mu_state_epoch_generation(disk->body.durable_epoch) &&
+            (!best || at->body.state_index > best->body.state_index ||
+             (at->body.state_index == best->body.state_index && disk_precedes(at, best)))) {
+            best = at;
+        }
+    }
+    return best ? best : disk;
+}
+
 /* Everybody computes the same from the same HELLOs. The newest state counts,
  * unless a disk knows of a newer configuration than any state; then, and when
  * nobody has a state, the cluster starts from that disk. */
@@ -391,6 +414,9 @@ source_choose(const struct mu_core *core)
     }
     if (!disk || !is_anybody_quorate(core) || !(is_newest_here(core) || is_forced)) {
         return (struct choice){NULL, false};
+    }
+    if (level >= MU_FEATURE_FALLBACK && !is_newest_here(core)) {
+        disk = fallback_choose(core, disk);
     }
     return (struct choice){disk, true};
 }

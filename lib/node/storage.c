@@ -313,7 +313,7 @@ tickets_expire(struct mu_core *core, const char *boot_id)
 }
 
 static void
-kept_load(struct mu_core *core)
+kept_load(struct mu_core *core, struct mu_span bytes)
 {
     struct mu_state *state = &core->state;
     struct kept kept = {.state = state};
@@ -321,8 +321,7 @@ kept_load(struct mu_core *core)
     /* What an earlier version has stored does not tell; a new cluster has removed
      * nothing. */
     state->removed_index = core->storage.promised_epoch > 0 ? UINT64_MAX : 0;
-    if (core->storage.kept.size > 0 && !mu_body_decode(&core->state_arena, core->storage.kept,
-                                                       kept_visit, &kept)) {
+    if (bytes.size > 0 && !mu_body_decode(&core->state_arena, bytes, kept_visit, &kept)) {
         state->locks_count = 0;
         state->tickets_count = 0;
         state->removed_count = 0;
@@ -384,7 +383,7 @@ mu_storage_load(struct mu_core *core, bool is_forced)
     struct record record = {0};
     struct mu_state *state = &core->state;
 
-    kept_load(core);
+    kept_load(core, fallback.size > 0 ? core->fallback.kept : core->storage.kept);
     if (bytes.size == 0) {
         return;
     }
@@ -650,9 +649,8 @@ promise_persist(struct mu_core *core, struct promise *promise, struct mu_span ke
         mu_body_encode(&core->scratch, promise_visit, promise);
 }
 
-/* What is stored beside an earlier promise, with the current tickets. */
-static struct mu_span
-kept_encode_tickets(struct mu_core *core)
+struct mu_span
+mu_storage_encode_tickets(struct mu_core *core, struct mu_arena *arena)
 {
     struct kept *kept = kept_read(core, &core->scratch);
 
@@ -663,7 +661,7 @@ kept_encode_tickets(struct mu_core *core)
     }
     kept->state->tickets = core->state.tickets;
     kept->state->tickets_count = core->state.tickets_count;
-    return mu_body_encode(&core->scratch, kept_visit, kept);
+    return mu_body_encode(arena, kept_visit, kept);
 }
 
 /* A record or a step can make this disk the newest, so the tickets go first; see ticket.h.
@@ -681,7 +679,9 @@ tickets_consider(struct mu_core *core)
     if (mu_instant_is_due(core->storage.epoch_hold, core->now)) {
         struct promise promise = promise_again(core);
 
-        promise_persist(core, &promise, is_current ? kept_encode(core) : kept_encode_tickets(core));
+        promise_persist(core, &promise,
+                        is_current ? kept_encode(core)
+                                   : mu_storage_encode_tickets(core, &core->scratch));
         core->storage.is_kept_stored = is_current;
     }
     return false;

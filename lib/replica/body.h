@@ -39,7 +39,8 @@ struct mu_body_hello {
     uint64_t digest_high;   /* Of the state; 0 when not hot. */
     uint64_t digest_low;
     uint64_t state_index;   /* Newest configuration in the state; with
-                               MU_HELLO_PROPOSED it is being decided. */
+                               MU_HELLO_PROPOSED it is being decided. Without a state:
+                               the index of the fallback, or 0. */
     uint64_t promised_epoch; /* On disk. */
     uint32_t promised_ids[MU_MEMBERS_COUNT_MAX]; /* With whom. */
     uint32_t promised_count;

@@ -70,6 +70,8 @@ enum {
     MU_FEATURE_WRITERS = 9,
     /* An executor can extend the deadline of an operation; a notification waits for a monitor. */
     MU_FEATURE_EXTEND = 9,
+    /* A forced start uses the newest configuration that any node could not store. */
+    MU_FEATURE_FALLBACK = 9,
     /* A request to fence names its action, and is also carried out for a node that has left. */
     MU_FEATURE_FENCE_REQUEST = 9,
     /* A ticket change is committed to disk, and a ticket ends with its lease. */
