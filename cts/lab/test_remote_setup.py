@@ -9,7 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+from lab import DUMMY, Lab, LabError, LabTest, run_tests  # noqa: E402
 
 KEY = "/etc/muster/remote.key"
 SOCKET = "/run/muster/musterd.sock"
@@ -101,8 +101,12 @@ class RemoteSetup(LabTest):
         self.assertIn("destroy", self.lab.muster("remote3", *command, check=False).stderr)
         self.lab.muster("remote3", "cluster", "destroy", "--yes")
         self.lab.start_daemon("remote3")
-        self.lab.wait(lambda: self.lab.muster("remote3", *command, check=False).returncode == 0,
-                      "it joins again")
+        # If no attempt succeeds, one more reports the cause.
+        try:
+            self.lab.wait(lambda: not self.lab.muster("remote3", *command, check=False).returncode,
+                          "it joins again")
+        except LabError as error:
+            self.fail(f"{error}: {self.lab.muster('remote3', *command, check=False)}")
         self.assertNotEqual(self.lab.run("remote3", "cat", KEY).stdout, old)
 
     def test_a_code_admits_one_kind_and_a_refusal_does_not_spend_it(self):
