@@ -103,13 +103,14 @@ class Revisions(LabTest):
 
     def test_rollback_undoes_the_last_change_of_an_operator(self):
         self.replicate()
+        before = self.configuration()
         self.good("resource", "ban", "a", "node3")
-        for stamp in range(20):
-            self.mark(f"at{stamp}")
+        # Values of different sizes, so that no delta fits another revision than its own.
+        for size in range(20, 0, -1):
+            self.mark("x" * size)
         self.assertEqual([one["writer"] for one in self.same_everywhere()[:17]], ["agent"] * 16 + ["override"])
         self.good("rollback", "-1", "--yes")
-        self.assertNotIn("cli-ban", self.configuration())
-        self.assertRegex(self.configuration(), "(?s)copy=at19.*fence-peer")
+        self.assertEqual(self.configuration(), before.replace("copy=stale", "copy=x"))
 
     def test_a_value_of_an_unknown_writer_needs_force(self):
         self.replicate()

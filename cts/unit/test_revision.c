@@ -288,6 +288,43 @@ START_TEST(the_last_hundred_are_kept)
 }
 END_TEST
 
+static struct mu_span
+random_lines(struct mu_prng *prng)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    mu_text_buffer_add(&text, "%s", "");
+    for (uint64_t count = mu_prng_below(prng, 30); count > 0; count--) {
+        mu_text_buffer_add(&text, "%*s\n", (int)mu_prng_below(prng, 9), "x");
+    }
+    return (struct mu_span){(const unsigned char *)text.data, text.length};
+}
+
+START_TEST(composed_deltas_lead_to_the_oldest_text)
+{
+    struct mu_prng prng;
+
+    mu_prng_init(&prng, 1);
+    for (unsigned round = 0; round < 200; round++) {
+        const struct mu_span oldest = random_lines(&prng);
+        struct mu_span delta = mu_delta_make(&arena, oldest, oldest);
+        struct mu_span text = oldest;
+
+        for (unsigned i = 0; i < 6; i++) {
+            const struct mu_span newer = random_lines(&prng);
+            struct mu_span made;
+
+            delta = mu_delta_compose(&arena, mu_delta_make(&arena, newer, text), delta);
+            text = newer;
+            ck_assert_int_eq(mu_delta_apply(&arena, text, delta, SIZE_MAX, &made), 0);
+            ck_assert_str_eq((const char *)made.data, (const char *)oldest.data);
+        }
+        ck_assert_uint_eq(mu_delta_compose(&arena, delta, (struct mu_span){0}).size, 0);
+    }
+}
+END_TEST
+
 START_TEST(agents_displace_no_revision_of_an_operator)
 {
     const unsigned count = 5 * MU_REVISIONS_COUNT_MAX;
@@ -486,6 +523,7 @@ main(void)
     tcase_add_test(tcase, sec_a_damaged_delta_is_refused_in_order);
     tcase_add_test(tcase, each_revision_can_be_had_again);
     tcase_add_test(tcase, the_last_hundred_are_kept);
+    tcase_add_test(tcase, composed_deltas_lead_to_the_oldest_text);
     tcase_add_test(tcase, agents_displace_no_revision_of_an_operator);
     tcase_add_test(tcase, content_is_bounded_in_bytes);
     tcase_add_test(tcase, the_log_goes_with_the_state);

@@ -70,34 +70,10 @@ mu_revision_add(struct mu_arena *arena, const struct mu_revisions *log,
     return added;
 }
 
-/* Returns the delta from the successor of 'dropped' to its predecessor; empty if the content
- * of the predecessor is not kept. */
-static struct mu_span
-delta_across(struct mu_arena *arena, const struct mu_state *state,
-             const struct mu_revision *dropped)
-{
-    struct mu_span delta = {0};
-    struct mu_arena scratch;
-    struct mu_span newer;
-    struct mu_span older;
-
-    mu_arena_init(&scratch, CONTENT_ARENA_SIZE_MAX);
-    if (dropped[-1].delta.size > 0 &&
-        mu_revision_content(state, dropped + 1, &scratch, &newer) == 0 &&
-        mu_delta_apply(&scratch, newer, dropped->delta, MU_CONFIG_SIZE_MAX, &older) == 0 &&
-        mu_delta_apply(&scratch, older, dropped[-1].delta, MU_CONFIG_SIZE_MAX, &older) == 0) {
-        delta = mu_delta_make(&scratch, newer, older);
-        delta.data = mu_arena_copy(arena, delta.data, delta.size);
-    }
-    mu_arena_done(&scratch);
-    return delta;
-}
-
-/* Returns the log of 'state' with space for one more revision of an agent. */
+/* Returns 'log' with space for one more revision of an agent. */
 static struct mu_revisions
-agents_limit(struct mu_arena *arena, const struct mu_state *state)
+agents_limit(struct mu_arena *arena, const struct mu_revisions *log)
 {
-    const struct mu_revisions *log = &state->revisions;
     struct mu_revisions rest = {0};
     uint32_t at = log->count;
     uint32_t count = 0;
@@ -115,7 +91,8 @@ agents_limit(struct mu_arena *arena, const struct mu_state *state)
         }
     }
     if (at > 0) {
-        rest.items[at - 1].delta = delta_across(arena, state, &log->items[at]);
+        rest.items[at - 1].delta =
+            mu_delta_compose(arena, log->items[at].delta, log->items[at - 1].delta);
     }
     return rest;
 }
@@ -128,7 +105,8 @@ mu_revision_after(struct mu_arena *arena, const struct mu_state *state,
                                  .admin_epoch = state->admin_epoch,
                                  .config_epoch = state->config_epoch + 1,
                                  .author = proposal->author};
-    struct mu_revisions log = is_by_agent(&newest) ? agents_limit(arena, state) : state->revisions;
+    struct mu_revisions log =
+        is_by_agent(&newest) ? agents_limit(arena, &state->revisions) : state->revisions;
 
     log = mu_revision_add(arena, &log, &newest, proposal->former);
     if (proposal->kept.size == 0) {

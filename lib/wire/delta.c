@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/overlap.h"
+#include "base/vec.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
 
@@ -273,4 +274,100 @@ mu_delta_apply(struct mu_arena *arena, struct mu_span base,
     }
     *ret_target = (struct mu_span){data, size};
     return 0;
+}
+
+/* The part of a target that one step produces. */
+struct piece {
+    size_t start;        /* In the target. */
+    size_t offset;       /* Of a copy, in the base. */
+    struct mu_span text; /* A copy has only the size. */
+};
+
+struct pieces {
+    MU_VEC(struct piece) list;
+    size_t size;
+};
+
+static bool
+pieces_read(struct mu_arena *arena, struct mu_span delta, struct pieces *pieces)
+{
+    struct mu_reader reader;
+    size_t size;
+
+    mu_reader_init(&reader, delta);
+    size = mu_reader_u32(&reader);
+    while (reader.size > 0 && !reader.has_failed) {
+        struct piece piece = {.start = pieces->size};
+
+        if (mu_reader_enum(&reader, STEPS_COUNT) == STEP_SPELL) {
+            piece.text = mu_reader_span(&reader);
+        } else {
+            piece.offset = mu_reader_u32(&reader);
+            piece.text.size = mu_reader_u32(&reader);
+        }
+        if (piece.text.size > size - pieces->size) {
+            return false;
+        }
+        pieces->size += piece.text.size;
+        *mu_vec_add(arena, &pieces->list) = piece;
+    }
+    return mu_reader_is_done(&reader) && pieces->size == size;
+}
+
+static int
+piece_cmp(const void *key, const void *item)
+{
+    const size_t at = *(const size_t *)key;
+    const struct piece *piece = item;
+
+    return at < piece->start ? -1 : at - piece->start >= piece->text.size;
+}
+
+/* Writes at most 'size' bytes of 'piece', after the first 'skipped'. Returns their number. */
+static size_t
+piece_write(struct making *making, const struct piece *piece, size_t skipped, size_t size)
+{
+    size = size < piece->text.size - skipped ? size : piece->text.size - skipped;
+    if (piece->text.data) {
+        flush(making);
+        making->target = piece->text;
+        spell(making, skipped, size);
+    } else {
+        copy(making, piece->offset + skipped, size);
+    }
+    return size;
+}
+
+struct mu_span
+mu_delta_compose(struct mu_arena *arena, struct mu_span first, struct mu_span second)
+{
+    struct making making = {0};
+    struct pieces middle = {0};
+    struct pieces target = {0};
+
+    if (!pieces_read(arena, first, &middle) || !pieces_read(arena, second, &target)) {
+        return (struct mu_span){0};
+    }
+    mu_writer_init(&making.writer, arena);
+    mu_writer_u32(&making.writer, (uint32_t)target.size);
+    for (size_t i = 0; i < target.list.count; i++) {
+        const struct piece *piece = &target.list.items[i];
+        const size_t end = piece->offset + piece->text.size;
+
+        if (piece->text.data) {
+            (void)piece_write(&making, piece, 0, SIZE_MAX);
+            continue;
+        }
+        if (end > middle.size) {
+            return (struct mu_span){0};
+        }
+        for (size_t at = piece->offset; at < end;) {
+            const struct piece *source =
+                bsearch(&at, middle.list.items, middle.list.count, sizeof(*source), piece_cmp);
+
+            at += piece_write(&making, source, at - source->start, end - at);
+        }
+    }
+    flush(&making);
+    return mu_writer_get(&making.writer);
 }

@@ -28,4 +28,8 @@ MU_NODISCARD int mu_delta_apply(struct mu_arena *arena, struct mu_span base,
                                 struct mu_span delta, size_t size_max,
                                 struct mu_span *ret_target);
 
+/* Returns on 'arena' one delta that does what 'first' and then 'second' do, without reading any
+ * text; empty if either is empty or damaged. */
+struct mu_span mu_delta_compose(struct mu_arena *arena, struct mu_span first, struct mu_span second);
+
 #endif /* MU_WIRE_DELTA_H */
