@@ -72,6 +72,8 @@ class Revisions(LabTest):
                 newest = self.log()[0]
                 self.good(*command)
                 self.assertEqual(self.log()[0], newest)
+        self.good("apply", "-", text=self.lab.run("node1", f"{PCMK}/cibadmin", "--query").stdout)
+        self.assertEqual(self.log()[0], newest)
         self.good("apply", "--no-wait", "--replace-overrides", "/tmp/old.crm")
         self.assertNotRegex(self.configuration(), "maintenance|standby=on|cli-ban|copy=good")
         self.good("apply", "--no-wait", "--replace-all", "/tmp/old.crm")
@@ -100,6 +102,21 @@ class Revisions(LabTest):
         self.good("configure", "filter", "sed s/is-managed=true//")
         self.good("configure", text="delete fence-peer\ncommit\n")
         self.assertNotRegex(self.configuration(), "is-managed|fence-peer")
+
+    def test_a_fence_constraint_is_not_lost_with_its_clone(self):
+        self.replicate()
+        self.good("cib", "new", "again", "force")
+        self.good("--shadow", "again", "configure", "delete", "db")
+        self.good("--shadow", "again", "configure", "load", "update", "/tmp/old.crm")
+        self.good("cib", "commit", "again")
+        self.assertIn("fence-peer", self.configuration())
+        self.good("resource", "stop", "dbs", "a")
+        self.settle()
+        for statement in "delete db", "delete dbs", "rename dbs other", "erase":
+            self.assertIn("stale replica", self.tool("configure", *statement.split()).stderr)
+            self.assertRegex(self.configuration(), "fence-peer.*dbs")
+        self.good("configure", "delete", "fence-peer")
+        self.good("configure", "delete", "db")
 
     def test_rollback_undoes_the_last_change_of_an_operator(self):
         self.replicate()

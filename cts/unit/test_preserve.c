@@ -241,6 +241,7 @@ static const char *const orphans[][2] = {
     {FENCE("peer", "n1"), "primitive web Dummy"},
     {"node n2 attributes db-copy=stale", "primitive new Stateful\nclone dbs new meta promotable=1"},
     {"clone dbs db meta promotable=true maintenance=true", RESOURCES "clone dbs web"},
+    {FENCE("peer", "n1"), RESOURCES "clone dbs web\nms other db"},
     {"location cli-ban-dbs-on-n2 dbs -inf: n2", RESOURCES "ms renamed db"},
 };
 

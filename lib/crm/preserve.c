@@ -166,25 +166,50 @@ renamed_find(struct merge *merge)
     }
 }
 
-/* Reports a protection that the proposal evades. 'deleted' is a resource that the entry needs
- * and the proposal lacks, or null. */
-static void
-orphan_report(struct merge *merge, const struct versions *one, const struct mu_doc_element *deleted)
+/* Returns the resource that the current entry 'entry' is about, or null. */
+static const struct mu_doc_element *
+subject_find(const struct merge *merge, const struct mu_cib_entry *entry)
+{
+    return mu_cib_entry_is_resource(entry->holder)
+               ? entry->holder
+               : mu_cib_entry_find_resource(merge->current, mu_doc_get(entry->element, "rsc"));
+}
+
+static bool
+is_record_lost(const struct merge *merge, const struct versions *one)
 {
     const struct mu_cib_entry *entry = one->current;
-    bool is_lost = deleted;
 
-    for (size_t i = 0; i < merge->renamed.count && !is_lost; i++) {
-        is_lost = mu_doc_is(entry->element, "nvpair") && strstr(entry->name, merge->renamed.items[i]);
+    for (size_t i = 0; i < merge->renamed.count; i++) {
+        if (mu_doc_is(entry->element, "nvpair") && strstr(entry->name, merge->renamed.items[i])) {
+            return true;
+        }
     }
-    if (entry->kind == MU_CIB_ENTRY_RECORD && is_lost) {
-        finding_add(merge, MU_PRESERVE_ORPHANED, one);
+    /* The last case is "erase". */
+    return missing_resource(entry, merge->current, merge->proposed) ||
+           loses_member(merge, subject_find(merge, entry)) ||
+           (merge->scope == MU_PRESERVE_NAMED && !one->proposed && merge->had_promotable &&
+            !merge->has_promotable);
+}
+
+/* Reports a protection that the proposal evades by deleting, renaming or regrouping resources. */
+static void
+orphan_report(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
+{
+    const struct mu_cib_entry *entry = one->current;
+    const struct mu_doc_element *subject = subject_find(merge, entry);
+
+    if (entry->kind == MU_CIB_ENTRY_RECORD) {
+        if ((merge->scope < MU_PRESERVE_NAMED || row->writer == MU_WRITER_AGENT ||
+             mu_cib_entry_has_agent_name(entry)) &&
+            is_record_lost(merge, one)) {
+            finding_add(merge, MU_PRESERVE_ORPHANED, one);
+        }
     } else if (entry->is_active && merge->scope < MU_PRESERVE_OVERRIDES &&
-               loses_member(merge, deleted ? deleted : entry->holder)) {
+               loses_member(merge, subject)) {
         /* A group is stopped in order to be renamed. A ban can be that of a stale replica. */
-        const bool is_dangerous =
-            entry->kind == MU_CIB_ENTRY_OVERRIDE &&
-            (mu_cib_entry_is_resource(entry->holder) || contains_promotable(deleted));
+        const bool is_dangerous = entry->kind == MU_CIB_ENTRY_OVERRIDE &&
+                                  (subject == entry->holder || contains_promotable(subject));
 
         finding_add(merge, is_dangerous ? MU_PRESERVE_ORPHANED : MU_PRESERVE_ENDED, one);
     }
@@ -238,6 +263,9 @@ keeps_override(struct merge *merge, const struct versions *one, const struct mu_
 
     if (merge->scope >= (is_role ? MU_PRESERVE_TARGET_ROLES : MU_PRESERVE_OVERRIDES) ||
         (merge->scope == MU_PRESERVE_EDITED && !is_on)) {
+        if (merge->input->scope == MU_PRESERVE_EDITED && (is_on || wants_on)) {
+            finding_add(merge, MU_PRESERVE_CHANGED, one);
+        }
         return false;
     }
     if (one->proposed && is_new_declaration(merge, one->proposed, row)) {
@@ -277,16 +305,14 @@ may_be_saved_record(const struct merge *merge, const struct mu_cib_entry *entry)
 static bool
 keeps(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
 {
-    const struct mu_doc_element *deleted =
-        missing_resource(one->current, merge->current, merge->proposed);
     const struct mu_cib_entry *base = merge->base ? mu_cib_entry_find(merge->base, row->key) : NULL;
     const bool is_named =
         merge->scope == MU_PRESERVE_NAMED && mu_cib_entry_is_equal(base, one->current);
 
-    if (one->current && !is_named) {
-        orphan_report(merge, one, deleted);
+    if (one->current) {
+        orphan_report(merge, one, row);
     }
-    if (deleted) {
+    if (missing_resource(one->current, merge->current, merge->proposed)) {
         return false;
     }
     if (!one->current && row->writer != MU_WRITER_AGENT &&

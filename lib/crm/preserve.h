@@ -40,6 +40,7 @@ struct mu_preserve {
 enum mu_preserve_outcome {
     MU_PRESERVE_KEPT_AGENT,    /* The value of an agent is kept. */
     MU_PRESERVE_KEPT_OVERRIDE, /* An override stays on, or stays off. */
+    MU_PRESERVE_CHANGED,       /* An edit starts or ends an override. */
     MU_PRESERVE_UNKNOWN,       /* An entry changes that can affect a promotion; writer unknown. */
     MU_PRESERVE_IMPORTED,      /* The first promotable clone comes with an agent's saved value. */
     MU_PRESERVE_ORPHANED,      /* A maintenance or an agent's value no longer covers a resource. */

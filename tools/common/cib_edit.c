@@ -159,8 +159,9 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
                                    &err);
     }
     add_nodes(edit, json_object_get(result, "nodes"));
+    edit->cluster_name = mu_arena_strdup(&tool->arena, mu_field_text(result, "cluster"));
     if (tool->is_peer) {
-        mu_cib_facts_add(edit, mu_field_text(result, "cluster"));
+        mu_cib_facts_add(edit, edit->cluster_name);
     }
     json_decref(result);
     return MU_TOOL_OK;

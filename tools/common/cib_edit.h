@@ -34,6 +34,7 @@ struct mu_cib_edit {
     struct mu_span in_force; /* The configuration as the daemon has it, when it takes
                                 a part of it for the whole; else empty. */
     const char *base; /* Revision it came from; null for files. */
+    const char *cluster_name; /* Null for files and drafts. */
     bool has_status;  /* 'doc' holds the status. */
     bool was_refused; /* The last commit found that somebody was
                          faster. */

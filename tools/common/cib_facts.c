@@ -51,7 +51,7 @@ mu_cib_facts_add(struct mu_cib_edit *edit, const char *cluster_name)
         return;
     }
     edit->facts = mu_doc_new(SET);
-    fact_add(edit, section, "dc-version", "2.1.5-muster");
+    fact_add(edit, section, "dc-version", MU_CIB_FACTS_VERSION);
     fact_add(edit, section, "cluster-infrastructure", "corosync");
     if (cluster_name) {
         fact_add(edit, section, "cluster-name", cluster_name);

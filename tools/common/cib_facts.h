@@ -11,6 +11,8 @@
 
 #include "tools/common/cib_edit.h"
 
+#define MU_CIB_FACTS_VERSION "2.1.5-muster"
+
 /* 'cluster_name' may be null. */
 void mu_cib_facts_add(struct mu_cib_edit *edit, const char *cluster_name);
 

@@ -16,9 +16,11 @@
 #include "crm/lease_check.h"
 #include "crm/lexer.h"
 #include "model/lease.h"
+#include "model/names.h"
 #include "tools/common/accounts.h"
 #include "tools/common/agents.h"
 #include "tools/common/begin.h"
+#include "tools/common/cib_facts.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/error.h"
 #include "tools/common/output.h"
@@ -160,6 +162,9 @@ change_typed(struct mu_cib_edit *edit, void *context)
                                          strlen(typed->text), &options);
 
     edit->is_whole = strcmp(typed->keyword, "erase") == 0;
+    if (!code && mu_names_is_among(typed->keyword, "delete rm rename erase modgroup")) {
+        code = mu_declare_check_removal(edit);
+    }
     code = code ? code : verify_typed(edit, typed);
     return code ? code : mu_muster_delete_guard(edit);
 }
@@ -507,7 +512,13 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
     /* "<<<<<<<" is what a merge has left, not XML. */
     if (blank < size && text[blank] == '<' &&
         (blank + 1 == size || text[blank + 1] != '<')) {
+        /* The output of cibadmin contains properties that the cluster does not store. */
+        if (edit->cluster_name &&
+            strstr(mu_arena_strndup(&edit->tool->arena, text, size), MU_CIB_FACTS_VERSION)) {
+            mu_cib_facts_add(edit, edit->cluster_name);
+        }
         code = mu_xml_merge(edit, thing, text, size, mode);
+        mu_cib_facts_remove(edit);
     } else if (strcmp(mode, "update") != 0 && !edit->tool->is_forced &&
                says_nothing(text, size)) {
         return mu_tool_fail(

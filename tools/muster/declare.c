@@ -54,6 +54,10 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
                      "--replace-overrides",
                      one->entry, current, proposed);
         break;
+    case MU_PRESERVE_CHANGED:
+        mu_tool_say(tool, "the edit changes an override: %s (now: %s; requested: %s)", one->entry,
+                    current, proposed);
+        break;
     case MU_PRESERVE_UNKNOWN:
         mu_tool_warn(tool, "an agent might have written %s (now: %s; requested: %s)",
                      one->entry, current, proposed);
@@ -91,9 +95,10 @@ findings_print(const struct mu_cib_edit *edit, const mu_preserve_findings *findi
         const bool is_kept = is_agents || one->outcome == MU_PRESERVE_KEPT_OVERRIDE;
 
         if (one->outcome == MU_PRESERVE_ORPHANED) {
-            refusal = "this change would end a maintenance or discard the value of an agent; "
-                      "nothing was changed; keep the names and members of those resources, or use "
-                      "--force";
+            refusal = "this change would end a maintenance or a ban, or discard the value of an "
+                      "agent, after which a stale replica can be promoted; nothing was changed; "
+                      "keep the names and members of those resources, or check that all replicas "
+                      "are in sync and use --force";
         } else if (one->outcome == MU_PRESERVE_UNKNOWN ||
                    (one->outcome == MU_PRESERVE_IMPORTED && edit->source == MU_SOURCE_BACKUP)) {
             refusal = "this change could promote a stale replica, because it changes values "
@@ -198,6 +203,35 @@ mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_who
     edit->is_whole = is_whole && is_limited(tool) && preserve.scope != MU_PRESERVE_EDITED &&
                      !mu_arguments_has(tool, "--replace-overrides");
     return mu_declare_limit(edit, preserve);
+}
+
+int
+mu_declare_check_removal(struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_preserve preserve = {.scope = MU_PRESERVE_NAMED};
+    mu_preserve_findings findings = {0};
+    struct mu_doc *current;
+    const char *refusal;
+    int code;
+
+    if (!is_limited(tool) || mu_doc_parse(mu_cib_edit_before(edit), &current, NULL)) {
+        return MU_TOOL_OK;
+    }
+    code = writers_fetch(edit, &preserve.writers);
+    if (!code) {
+        preserve.current = preserve.base = current;
+        preserve.proposed = mu_doc_copy(edit->doc);
+        findings = mu_preserve_run(&tool->arena, &preserve);
+        mu_doc_free(preserve.proposed);
+    }
+    mu_doc_free(current);
+    if (tool->draft || tool->shadow) {
+        edit->is_whole |= findings.count > 0; /* The resource can be back before the commit. */
+        return code;
+    }
+    refusal = findings_print(edit, &findings, true);
+    return refusal && !tool->is_forced ? mu_diagnostic_refuse(tool, refusal, true) : code;
 }
 
 int

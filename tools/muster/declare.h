@@ -17,6 +17,10 @@ MU_NODISCARD int mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve p
 /* The same after the file 'text' has been loaded; 'is_whole' if it deletes what it omits. */
 MU_NODISCARD int mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_whole);
 
+/* Call it after objects have been deleted, renamed or erased. Without --force, it refuses a
+ * change that discards an agent's value with a resource. Returns an exit code. */
+MU_NODISCARD int mu_declare_check_removal(struct mu_cib_edit *edit);
+
 /* Brings the overrides and agents' values in both versions of a draft up to date with
  * 'edit->doc', so that a merge neither reverts them nor finds a conflict. If 'edit->is_whole',
  * the draft counts as a file. Returns an exit code. */
