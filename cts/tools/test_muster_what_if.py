@@ -263,6 +263,13 @@ class WhatIfTest(OnFile):
         self.assertNotIn("start db", text)
         self.refused("simulate", "--brief", holds="requires an event", code=2)
 
+    def test_actions_have_the_timeout_that_the_cluster_uses(self):
+        path = self.write("advised.xml", self.content().replace(
+            "<resources>", '<resources><primitive id="box" class="ocf" provider="heartbeat" type="podman"/>'))
+        answer = json.loads(self.good("--format", "json", "simulate", CIB_file=path))
+        self.assertEqual([(one["timeout"], one["pacemaker_timeout"]) for one in answer["actions"]
+                          if (one["task"], one.get("rsc")) == ("start", "box")], [(90000, 20000)])
+
     def test_actions_name_what_the_agent_is_given(self):
         """Who reviews a change wants to see the address that is brought up;
         what no agent is asked for has neither timeout nor parameters."""

@@ -415,7 +415,7 @@ enum { TIMEOUT_MS = 20000, META_COUNT_MAX = 13 };
 int64_t
 mu_action_timeout_removed(struct mu_sched *sched,
                           const struct mu_sched_resource *resource,
-                          const char *op_name, int64_t interval_ms)
+                          const char *op_name, int64_t interval_ms, bool is_advised)
 {
     const struct mu_rule_input input = {.now_ms = sched->now_ms,
                                         .agent_class = resource->class_name,
@@ -425,10 +425,7 @@ mu_action_timeout_removed(struct mu_sched *sched,
                                         .op_interval_ms = interval_ms};
 
     mu_assert(resource->config == MU_STATE_NONE);
-    /* The timeout of a recurring operation only serves its digest. */
-    return mu_params_timeout_default_ms(sched->config, &input,
-                                        interval_ms == 0 && !(sched->flags & MU_SCHED_BARE),
-                                        &sched->next_change);
+    return mu_params_timeout_default_ms(sched->config, &input, is_advised, &sched->next_change);
 }
 
 const struct mu_params *
@@ -454,16 +451,20 @@ timing_fill(struct mu_sched *sched, const struct mu_sched_action *action,
         return;
     }
     if (action->resource->config == MU_STATE_NONE) {
-        out->timeout_ms = mu_action_timeout_removed(
-            sched, action->resource, mu_action_verb_name(action->verb),
-            out->op.interval_ms);
+        const char *name = mu_action_verb_name(action->verb);
+        int64_t interval_ms = out->op.interval_ms;
+
+        out->timeout_ms =
+            mu_action_timeout_removed(sched, action->resource, name, interval_ms, true);
+        out->extension_ms = out->timeout_ms - mu_action_timeout_removed(sched, action->resource,
+                                                                        name, interval_ms, false);
         return;
     }
     params = mu_action_params(sched, action->resource, action->node,
                               out->op.name, out->op.interval_ms);
     params = mu_bundle_params(sched, action->resource, params);
-    out->timeout_ms =
-        params->timeout_ms - (sched->flags & MU_SCHED_BARE ? params->extension_ms : 0);
+    out->timeout_ms = params->timeout_ms;
+    out->extension_ms = params->extension_ms;
     out->start_delay_ms = params->has_origin ? 0 : params->start_delay_ms;
     out->params = params->params;
     out->params_count = params->params_count;

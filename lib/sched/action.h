@@ -121,7 +121,7 @@ mu_action_params(struct mu_sched *sched,
  * configuration. */
 int64_t mu_action_timeout_removed(struct mu_sched *sched,
                                   const struct mu_sched_resource *resource,
-                                  const char *op_name, int64_t interval_ms);
+                                  const char *op_name, int64_t interval_ms, bool is_advised);
 
 /* Tells whether 'action' is part of the plan. */
 bool mu_action_is_in_plan(const struct mu_sched *sched,

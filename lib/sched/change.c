@@ -79,7 +79,7 @@ mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
 
     if (resource->config == MU_STATE_NONE) {
         removed.timeout_ms =
-            mu_action_timeout_removed(sched, resource, name, op->key.interval_ms);
+            mu_action_timeout_removed(sched, resource, name, op->key.interval_ms, false);
     } else {
         params = mu_action_params(sched, resource, node, name, op->key.interval_ms);
         if (op->digest_all) {

@@ -60,6 +60,7 @@ struct mu_action {
     uint32_t node;        /* Index into status->nodes: where it runs, or the
                              target of fencing; NONE for pseudo actions. */
     int64_t timeout_ms;
+    int64_t extension_ms;   /* The part of it that Pacemaker would not give: model/advice.h. */
     int64_t start_delay_ms; /* Delay before it runs; for a recurring
                                operation, before its first run. */
     int32_t expected_rc;    /* 0; 7 for a probe of a stopped resource; ... */

@@ -92,7 +92,7 @@ told_add(struct mu_arena *arena, struct mu_doc_element *parent,
     struct mu_doc_element *attributes = mu_doc_add(parent, "attributes");
 
     mu_doc_set(attributes, "CRM_meta_timeout",
-               number_text(arena, action->timeout_ms));
+               number_text(arena, action->timeout_ms - action->extension_ms));
     for (uint32_t i = 0; i < action->meta_count; i++) {
         const struct mu_pair *pair = &action->meta[i];
 
