@@ -15,7 +15,7 @@
 #include "sys/log.h"
 #include "sys/loop.h"
 
-enum { OP_TIMEOUT_MS = 100000, WAIT_MS = 250000 };
+enum { OP_TIMEOUT_MS = 100000, OPEN_TIMEOUT_MS = 4000, WAIT_MS = 250000 };
 
 struct run {
     struct mu_loop *loop;
@@ -46,6 +46,11 @@ step(struct run *run)
     if (strcmp(run->op_name, "wait") == 0) {
         printf("%s waiting\n", run->unit);
         return;
+    }
+    if (strcmp(run->op_name, "open-stop") == 0) { /* The unit's own timeout must replace this. */
+        run->op_name = "stop";
+        effect.timeout_ms = OPEN_TIMEOUT_MS;
+        effect.is_timeout_open = true;
     }
     effect.type = run->unit;
     effect.op.resource = run->unit;

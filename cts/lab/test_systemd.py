@@ -39,7 +39,7 @@ UNITS = {
     "test-slow": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh "
                  "-c 'sleep 1; systemd-notify --ready; exec sleep 100000'\n",
     "test-fails": "[Service]\nType=oneshot\nExecStart=/bin/false\n",
-    "test-lost": "[Service]\nType=exec\nExecStart=/nowhere\nTimeoutStopSec=150\n",
+    "test-lost": "[Service]\nType=exec\nExecStart=/nowhere\nTimeoutStopSec=3600\n",
     "test-gated": "[Service]\nExecStart=/bin/sleep 100000\n"
                   "ExecStartPre=/bin/sh -c 'while [ -e /run/hold-start ]; do sleep 0.1; done'\n"
                   "ExecStop=/bin/sh -c 'while [ -e /run/hold-stop ]; do sleep 0.1; done'\n",
@@ -382,6 +382,27 @@ class Systemd(unittest.TestCase):
             concurrent.futures.wait([results], timeout=1)
         self.assertEqual(results.result()["test-after monitor"], (0, 0, ""))
 
+    def test_a_default_timeout_follows_the_unit(self):
+        self.units("test-gated:start")
+        with self.holding("stop") as pool:
+            results = pool.submit(self.units, "test-gated:open-stop")
+            concurrent.futures.wait([results], timeout=5)
+        self.assertEqual(results.result()["test-gated stop"], (0, 0, ""))
+
+    def test_a_probe_does_not_wait_for_the_start_job_of_another_client(self):
+        self.units("test-after:stop", "test-gated:stop")
+        with self.holding("start"):
+            self.machine.run("systemctl --no-block start test-gated test-after")
+            self.assertEqual(self.units("test-after:monitor")["test-after monitor"], (0, 7, ""))
+
+    def test_a_unit_that_was_masked_or_deleted_while_running_stops(self):
+        path = "/etc/systemd/system/test-gone.service"
+        for change in (f"rm {path}", f"ln -sf /dev/null {path}"):
+            self.machine.run(f"printf '[Service]\\nExecStart=/bin/sleep 100000\\n' >{path} && "
+                             f"systemctl start test-gone && {change} && systemctl daemon-reload")
+            self.assertEqual(self.units("test-gone:stop")["test-gone stop"], (0, 0, ""))
+            self.assertEqual(self.machine.run("systemctl show -P MainPID test-gone"), "0")
+
     def test_podman_scopes_outlast_the_daemons(self):
         if not self.has_daemon:
             self.skipTest("musterd is not built")
@@ -399,14 +420,15 @@ class Systemd(unittest.TestCase):
                     "$rules = $nrconf{override_rc}; for $unit (@ARGV) { print $unit if "
                     "grep { $unit =~ /$_/ && !$rules->{$_} } keys %$rules }' "
                     "$(ls /lib/systemd/system) test-good.service test-lingers.service")
-        self.assertEqual(set(rules.replace(".service", "").split()) - {"corosync-qdevice"},
+        self.assertEqual(set(rules.replace(".service", "").split())
+                         - {"corosync-qdevice", "dlm", "lvmlockd"},
                          {"corosync", "musterd", "muster-guard", "muster-remoted",
                           "muster-witness", "test-good"})
 
     def check_unit_settings(self):
         """configure, verify and check read the unit's own settings."""
         run = self.machine.run
-        short = "of 100 s is below the unit's TimeoutStopSec (150 s)"
+        short = "of 100 s is below the unit's TimeoutStopSec (3600 s)"
         create = "configure primitive lost systemd:test-lost " \
             "op monitor interval=600s meta target-role=Stopped"
         for command in (f"--dry-run {create}", create, "configure verify", "check"):

@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "model/advice.h"
 #include "replica/state.h"
 
 /* What takes longer is trouble. */
@@ -217,6 +218,9 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
     op->interval_ms = effect->op.interval_ms;
     op->timeout_us =
         effect->timeout_ms > 0 ? effect->timeout_ms * 1000 : (int64_t)20000000;
+    if (effect->type && strcmp(effect->type, "Patient") == 0) { /* It advises five minutes. */
+        op->timeout_us = mu_advice_apply_ms(effect, 300000) * 1000;
+    }
     op->asked_us = op->began_us = sim->world.now_us;
     op->is_fence_device = effect->agent_class == MU_AGENT_FENCE;
     op->is_beside = effect->is_beside;

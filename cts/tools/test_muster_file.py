@@ -270,15 +270,13 @@ class FileTest(OnFile):
                                  "op", "monitor", "interval=10s", "timeout=30s", *level)
             self.assertEqual((done.returncode, "shorter than the 45s" in done.stderr), (0, is_short), done.stderr)
 
-    def test_a_default_stop_timeout_below_the_advice_gets_a_warning(self):
+    def test_a_default_timeout_gets_no_warning(self):
         os.makedirs(f"{self.folder}/own/resource.d/site")
         self.environment["OCF_ROOT"] = f"{self.folder}/own"
         os.chmod(self.write("own/resource.d/site/Slow", """#!/bin/sh
 echo '<resource-agent name="Slow"><parameters/>
 <actions><action name="stop" timeout="90s"/></actions></resource-agent>'"""), 0o755)
-        self.assertIn("stop timeout of 20 s is shorter than the 90s",
-                      self.run_tool("configure", "primitive", "slow", "ocf:site:Slow").stderr)
-        self.good("configure", "default-timeouts", "slow")
+        self.good("configure", "primitive", "slow", "ocf:site:Slow")
         self.assertNotIn("shorter", self.run_tool("verify").stderr)
 
     def test_a_resource_with_the_name_of_a_node_gets_a_warning(self):

@@ -257,6 +257,36 @@ START_TEST(exit_code_output_and_reason_come_back)
 END_TEST
 
 /* What is shown in status and sent to peers must be one line of text. */
+START_TEST(only_an_open_timeout_is_raised_to_the_advice)
+{
+    static const struct {
+        const char *op_name;
+        bool is_open;
+        const char *timeout;
+    } cases[] = {{"stop", true, "120000"},   {"stop", false, "20000"}, {"start", true, "1800000"},
+                 {"monitor", true, "20000"}, {"demote", true, "20000"}};
+    const struct mu_pair planned = {"timeout", "20000"};
+
+    make_agent_with("Slow",
+                    "echo \"<resource-agent><actions><action name='stop' timeout='2m'/>"
+                    "<action name='start' timeout='9h'/><action name='demote' timeout='5'/>"
+                    "<action name='monitor' depth='10' timeout='60s'/></actions></resource-agent>\"",
+                    "printf $OCF_RESKEY_CRM_meta_timeout");
+    for (uint32_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        mu_exec_start(executor, &(struct mu_exec_request){.op = {"slow", cases[i].op_name, 0},
+                                                          .agent_class = MU_AGENT_OCF,
+                                                          .provider = "test",
+                                                          .type = "Slow",
+                                                          .timeout_ms = 20000,
+                                                          .is_timeout_open = cases[i].is_open,
+                                                          .meta = &planned,
+                                                          .meta_count = 1});
+        wait_for(i + 1);
+        ck_assert_str_eq(outcomes[i].output, cases[i].timeout);
+    }
+}
+END_TEST
+
 START_TEST(reason_is_made_valid_and_short)
 {
     make_agent("odd",
@@ -1272,6 +1302,7 @@ main(void)
     tcase_set_timeout(tcase, 100);
     tcase_add_test(tcase, exit_code_output_and_reason_come_back);
     tcase_add_test(tcase, reason_is_made_valid_and_short);
+    tcase_add_test(tcase, only_an_open_timeout_is_raised_to_the_advice);
     tcase_add_test(tcase, agents_tell_what_they_can_reload);
     tcase_add_test(tcase, agent_without_metadata_runs);
     tcase_add_test(tcase, missing_agent_is_not_installed_and_named);

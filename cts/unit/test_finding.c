@@ -365,15 +365,15 @@ END_TEST
 START_TEST(a_stop_timeout_is_compared_with_the_unit_of_each_node)
 {
     const struct mu_machine_service services[2][2] = {
-        {{"app", 90000, NULL}, {"slow", 300000, NULL}},
-        {{"app", 180000, NULL}, {"slow", INT64_MAX, NULL}}};
+        {{"app", 180000, NULL}, {"slow", 300000, NULL}},
+        {{"app", 3600000, NULL}, {"slow", INT64_MAX, NULL}}};
 
     for (int i = 0; i < 2; i++) {
         machines[i].services = services[i];
         machines[i].services_count = 2;
     }
     judge();
-    ck_assert_int_eq(told("b", "100 s is below the unit's TimeoutStopSec (180"), 1);
+    ck_assert_int_eq(told("b", "100 s is below the unit's TimeoutStopSec (3600"), 1);
     ck_assert_int_eq(told("b", "300 s is below the unit's TimeoutStopSec (inf"), 1);
     ck_assert_uint_eq(findings.list.count, 2);
 }

@@ -329,7 +329,9 @@ START_TEST(the_default_timeout_is_the_advice_of_the_agent)
 
     configure(BUNDLE, "<op_defaults><meta_attributes id='d'>" PAIR("d1", "timeout", "20s")
                       "</meta_attributes></op_defaults>");
-    ck_assert_int_eq(resolve("b-podman-0", "stop", 0).timeout_ms, 20000);
+    ck_assert_int_eq(resolve("b-podman-0", "stop", 0).timeout_ms, 90000);
+    ck_assert_int_eq(resolve("b-podman-0", "start", 0).timeout_ms, 20000);
+    ck_assert_int_eq(resolve("fs", "stop", 0).timeout_ms, 20000);
     ck_assert_int_eq(mu_params_timeout_default_ms(snapshot->config, &removed, true, NULL), 20000);
     monitor = resolve("b-podman-0", "monitor", 60000);
     mu_params_digest(&monitor, digests[1]);

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "daemon/exec/agent_unit.h"
 #include "daemon/exec/agent_watch.h"
+#include "model/params.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -77,6 +78,8 @@ struct mu_agent_systemd_op {
     char active_state[STATE_SIZE];
     char sub_state[STATE_SIZE];
     uint32_t queued_job;        /* The unit's job, of any client; 0: none. */
+    int64_t start_ms;           /* TimeoutStartSec; 0: unknown or infinite. */
+    int64_t stop_ms;            /* TimeoutStopSec; 0: unknown or infinite. */
     unsigned revivals_count;    /* How often it was active after a stop. */
     bool is_urged;              /* The job was told not to wait. */
     int is_outdated;            /* Its files are newer than what systemd has
@@ -463,6 +466,16 @@ op_begin(struct mu_agent_systemd_op *op)
                                            on_loaded, op, "s", op->unit));
 }
 
+static int
+timeout_read(sd_bus_message *message, int64_t *ret_ms)
+{
+    uint64_t timeout_us = 0;
+    int rc = sd_bus_message_read(message, "v", "t", &timeout_us);
+
+    *ret_ms = timeout_us == UINT64_MAX ? 0 : (int64_t)(timeout_us / 1000);
+    return rc;
+}
+
 /* Picks what we want to know out of all properties of a unit. */
 static int
 states_read(struct mu_agent_systemd_op *op, sd_bus_message *message)
@@ -495,6 +508,13 @@ states_read(struct mu_agent_systemd_op *op, sd_bus_message *message)
             rc = sd_bus_message_read(message, "v", "b", &op->is_outdated);
         } else if (rc >= 0 && strcmp(name, "Job") == 0) {
             rc = sd_bus_message_read(message, "v", "(uo)", &op->queued_job, &value);
+        } else if (rc >= 0 && strcmp(name, "TimeoutStartUSec") == 0) {
+            rc = timeout_read(message, &op->start_ms);
+        } else if (rc >= 0 && strcmp(name, "TimeoutStopUSec") == 0) {
+            rc = timeout_read(message, &op->stop_ms);
+        } else if (rc >= 0 && strcmp(name, "TimeoutUSec") == 0) { /* Mounts, sockets and swap. */
+            rc = timeout_read(message, &op->stop_ms);
+            op->start_ms = op->stop_ms;
         } else if (rc >= 0) {
             rc = sd_bus_message_skip(message, "v");
         }
@@ -533,6 +553,15 @@ unit_release(struct mu_agent_systemd_op *op)
     }
 }
 
+/* During a restart, a unit is inactive while its job waits for other units. The job of a unit that
+ * the cluster has never seen active is no restart, and might wait for a cluster resource. */
+static bool
+is_restarting(const struct mu_agent_systemd_op *op)
+{
+    return op->queued_job != 0 &&
+           mu_agent_unit_is_taken(op->systemd->config.drop_in_folder, op->unit);
+}
+
 /* Turns states into the result; looks again while they are on the move. */
 static void
 states_judge(struct mu_agent_systemd_op *op)
@@ -549,8 +578,7 @@ states_judge(struct mu_agent_systemd_op *op)
         op_step_soon(op, STEP_JOB, RETRY_MS);
         return;
     }
-    /* During a restart, a unit is inactive while its job waits for other units. */
-    if (is_moving || (op->verb != VERB_STOP && !is_running && op->queued_job != 0)) {
+    if (is_moving || (op->verb != VERB_STOP && !is_running && is_restarting(op))) {
         op_step_soon(op, op->step, RETRY_MS);
         return;
     }
@@ -622,7 +650,8 @@ states_decide(struct mu_agent_systemd_op *op)
                       (op->verb == VERB_MONITOR && is_active(op)))) {
         unit_take(op);
     }
-    if (!is_loaded || op->verb == VERB_MONITOR) {
+    /* systemd also stops a unit that was masked, or lost its file, while it was running. */
+    if (op->verb == VERB_MONITOR || (!is_loaded && !(op->verb == VERB_STOP && is_active(op)))) {
         states_judge(op);
     } else if (op->reload_needed > 0) {
         op_step_soon(op, STEP_RELOAD, 0);
@@ -657,10 +686,13 @@ on_states(sd_bus_message *message, void *user, sd_bus_error *error)
 static void
 op_look(struct mu_agent_systemd_op *op)
 {
+    /* The timeouts are in the interface of the unit's type; "" selects all interfaces. */
+    bool needs_timeouts = op->verb == VERB_MONITOR ? is_restarting(op) : op->step == STEP_LOOK;
+
     op_called(op, sd_bus_call_method_async(
                       op->systemd->bus, &op->slot, service_name, op->unit_path,
                       "org.freedesktop.DBus.Properties", "GetAll", on_states,
-                      op, "s", unit_interface));
+                      op, "s", needs_timeouts ? "" : unit_interface));
 }
 
 static void op_call_job(struct mu_agent_systemd_op *op, const char *mode);
@@ -790,6 +822,13 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
     }
     op_step_soon(op, STEP_BEGIN, 0);
     return op;
+}
+
+int64_t
+mu_agent_systemd_advice_ms(const struct mu_agent_systemd_op *op)
+{
+    return mu_params_unit_advice_ms(op->verb == VERB_STOP ? 0 : op->start_ms,
+                                    op->verb == VERB_START ? 0 : op->stop_ms);
 }
 
 void

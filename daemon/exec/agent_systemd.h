@@ -66,6 +66,9 @@ struct mu_agent_systemd_op *
 mu_agent_systemd_start(struct mu_agent_systemd *systemd,
                        const struct mu_agent_systemd_request *request);
 
+/* Returns how long the operation can take by the unit's own timeouts, as far as they were read. */
+int64_t mu_agent_systemd_advice_ms(const struct mu_agent_systemd_op *op);
+
 /* Forgets an operation that was not answered: a job of systemd is cancelled
  * too, as far as systemd can be reached. */
 void mu_agent_systemd_cancel(struct mu_agent_systemd_op *op);

@@ -55,6 +55,15 @@ mu_agent_unit_exists(const char *name)
     return false;
 }
 
+bool
+mu_agent_unit_is_taken(const char *folder, const char *unit)
+{
+    char path[PATH_SIZE];
+
+    return mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit, drop_in_name) &&
+           access(path, F_OK) == 0;
+}
+
 int
 mu_agent_unit_release(const char *folder, const char *unit)
 {

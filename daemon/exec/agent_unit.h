@@ -40,6 +40,9 @@ bool mu_agent_unit_exists(const char *name);
  * be. 1 when it was written, 0, or negative errno. */
 MU_NODISCARD int mu_agent_unit_take(const char *folder, const char *unit);
 
+/* Returns whether that drop-in exists. */
+bool mu_agent_unit_is_taken(const char *folder, const char *unit);
+
 /* Removes that drop-in. 1 when it was there, 0, or negative errno. */
 MU_NODISCARD int mu_agent_unit_release(const char *folder, const char *unit);
 

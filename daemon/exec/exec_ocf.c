@@ -10,6 +10,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/exec_private.h"
+#include "model/advice.h"
 #include "model/names.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -28,6 +29,7 @@ struct mu_exec_ocf {
     struct mu_instant until; /* Ask again then. */
     struct mu_arena arena;   /* Holds the texts of 'reload'. */
     struct mu_reload reload;
+    struct mu_advice advice;
 };
 
 /* Tells whether the result of the operation is compared with parameters of
@@ -39,6 +41,13 @@ is_concerned(const struct mu_exec_request *request)
            request->type && request->op.interval_ms == 0 &&
            mu_names_is_among(request->op.name, "monitor start promote "
                                               "migrate_from reload-agent");
+}
+
+static bool
+wants_advice(const struct mu_exec_request *request)
+{
+    return request->is_timeout_open && request->agent_class == MU_AGENT_OCF && request->provider &&
+           request->type;
 }
 
 static bool
@@ -80,6 +89,8 @@ on_metadata(void *user, const struct mu_exec_result *result)
                "any parameter change will restart the resources that use this "
                "agent: %s",
                agent->name, err.text);
+    } else {
+        agent->advice = mu_advice_read(result->output);
     }
     for (struct mu_exec_queue *queue = agent->exec->queues; queue;
          queue = queue->next) {
@@ -119,7 +130,8 @@ mu_exec_ocf_begin(struct mu_exec_op *op)
     struct stat status;
     char *path;
 
-    if (!is_concerned(&op->request) ||
+    if (!(is_concerned(&op->request) ||
+          (wants_advice(&op->request) && op->request.op.interval_ms == 0)) ||
         mu_agent_locate(&op->exec->arena, &op->exec->config.host, &name, &path,
                         &err) < 0 ||
         stat(path, &status) < 0) {
@@ -146,6 +158,14 @@ mu_exec_ocf_begin(struct mu_exec_op *op)
     }
     op->is_waiting = agent->is_asked;
     return !op->is_waiting;
+}
+
+int64_t
+mu_exec_ocf_advice_ms(const struct mu_exec_op *op)
+{
+    const struct mu_exec_ocf *agent = wants_advice(&op->request) ? agent_find(op) : NULL;
+
+    return agent ? mu_advice_find_ms(&agent->advice, &op->request) : 0;
 }
 
 const char *

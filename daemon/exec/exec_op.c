@@ -12,6 +12,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
+#include "model/advice.h"
 #include "model/names.h"
 #include "sys/agent_lease.h"
 #include "sys/agent.h"
@@ -67,6 +68,7 @@ mu_exec_op_run(struct mu_exec_op *op)
         op->state = MU_EXEC_OP_DELAYED;
         return;
     }
+    op->request.timeout_ms = mu_advice_apply_ms(&op->request, mu_exec_ocf_advice_ms(op));
     op->started = mu_clock_now();
     op->started_wall_ms = mu_clock_wall_ms();
     op->record.deadline =
@@ -360,7 +362,15 @@ static void
 on_timer(void *user)
 {
     struct mu_exec_op *op = user;
+    int64_t timeout_ms =
+        mu_advice_apply_ms(&op->request, op->unit_op ? mu_agent_systemd_advice_ms(op->unit_op) : 0);
 
+    if (timeout_ms > op->request.timeout_ms) {
+        op->request.timeout_ms = timeout_ms;
+        op->record.deadline = mu_instant_after(op->started, timeout_ms);
+        mu_loop_timer_arm(&op->timer, op->record.deadline);
+        return;
+    }
     mu_log_with(MU_TRACE_WARNING,
                 &(struct mu_log_fields){.resource = op->record.resource,
                                         .operation = op->record.op_name},

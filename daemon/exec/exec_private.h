@@ -137,6 +137,9 @@ void mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *reque
  * asked about itself, and the operation is run after that. */
 bool mu_exec_ocf_begin(struct mu_exec_op *op);
 
+/* Returns the timeout that the OCF agent advises for the operation, or 0. */
+int64_t mu_exec_ocf_advice_ms(const struct mu_exec_op *op);
+
 /* Returns the word with which the OCF agent is called for the operation. */
 const char *mu_exec_ocf_action(const struct mu_exec_op *op);
 

@@ -234,14 +234,13 @@ self_fencing_check(struct verify *verify, const struct mu_config *config)
 }
 
 static void
-agent_settings_check(struct verify *verify, const struct mu_config *config)
+schedules_check(struct verify *verify, const struct mu_config *config)
 {
     size_t errors_count = verify->report->errors_count;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (is_name_wanted(verify, config->resources[i].id)) {
             mu_schedule_check_values(config, i, verify->options, verify->report);
-            mu_agent_check_stop_timeout(config, i, verify->options, verify->report);
         }
     }
     verify->is_wrong |= verify->report->errors_count > errors_count;
@@ -271,7 +270,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     findings_check(verify, cib, config);
     unfencing_check(verify, config);
     self_fencing_check(verify, config);
-    agent_settings_check(verify, config);
+    schedules_check(verify, config);
     if (verify->options->unit_stop) {
         unit_stops_check(verify, config);
     }

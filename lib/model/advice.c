@@ -4,10 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const ACTIONS[] = {"start",  "stop",   "monitor",    "promote",
-                                      "demote", "notify", "migrate_to", "migrate_from"};
+#include "base/text.h"
+#include "doc/doc.h"
 
-enum { ACTIONS_COUNT = sizeof(ACTIONS) / sizeof(ACTIONS[0]) };
+enum { ACTIONS_COUNT = MU_ADVICE_ACTIONS_COUNT };
+
+static const char *const ACTIONS[ACTIONS_COUNT] = {
+    "start", "stop", "monitor", "promote", "demote", "notify", "migrate_to", "migrate_from"};
 
 struct advice {
     const char *type;
@@ -31,19 +34,76 @@ advice_compare(const void *key, const void *item)
     return order != 0 ? order : strcmp(input->agent_provider, row->provider);
 }
 
+/* Returns the column of the action, or -1. */
+static int
+action_find(const char *name)
+{
+    for (int i = 0; name && i < ACTIONS_COUNT; i++) {
+        if (strcmp(ACTIONS[i], name) == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
 int64_t
 mu_advice_timeout_ms(const struct mu_rule_input *input)
 {
+    int action = action_find(input->op_name);
     const struct advice *row;
 
-    if (!input->agent_provider || !input->agent_type || !input->op_name) {
+    if (!input->agent_provider || !input->agent_type || action < 0) {
         return 0;
     }
     row = bsearch(input, ROWS, sizeof(ROWS) / sizeof(ROWS[0]), sizeof(ROWS[0]), advice_compare);
-    for (size_t i = 0; row && i < ACTIONS_COUNT; i++) {
-        if (strcmp(ACTIONS[i], input->op_name) == 0) {
-            return row->seconds[i] * INT64_C(1000);
+    return row ? row->seconds[action] * INT64_C(1000) : 0;
+}
+
+struct mu_advice
+mu_advice_read(struct mu_span metadata)
+{
+    struct mu_advice advice = {0};
+    const struct mu_doc_element *root;
+    struct mu_errbuf err;
+    struct mu_doc *doc;
+
+    if (mu_doc_parse(metadata, &doc, &err) < 0) {
+        return advice;
+    }
+    root = mu_doc_root(doc);
+    for (const struct mu_doc_element *at = root; at; at = mu_doc_walk(at, root)) {
+        int action = mu_doc_is(at, "action") ? action_find(mu_doc_get(at, "name")) : -1;
+        const char *timeout = mu_doc_get(at, "timeout");
+        const char *depth = mu_doc_get(at, "depth");
+        int64_t timeout_ms;
+
+        if (action >= 0 && timeout && (!depth || strcmp(depth, "0") == 0) &&
+            mu_text_parse_duration(timeout, &timeout_ms) == 0 &&
+            timeout_ms > advice.timeouts_ms[action]) {
+            advice.timeouts_ms[action] = timeout_ms;
         }
     }
-    return 0;
+    mu_doc_free(doc);
+    return advice;
+}
+
+int64_t
+mu_advice_find_ms(const struct mu_advice *advice, const struct mu_exec_request *request)
+{
+    int action = action_find(request->op.name);
+
+    /* It waits for replies as long as its timeout allows: advice would only delay a failover. */
+    if (strcmp(request->provider, "pacemaker") == 0 && strcmp(request->type, "ping") == 0) {
+        return 0;
+    }
+    return action < 0 ? 0 : advice->timeouts_ms[action];
+}
+
+int64_t
+mu_advice_apply_ms(const struct mu_exec_request *request, int64_t advised_ms)
+{
+    int64_t bounded_ms = advised_ms < MU_ADVICE_MS_MAX ? advised_ms : MU_ADVICE_MS_MAX;
+
+    return request->is_timeout_open && bounded_ms > request->timeout_ms ? bounded_ms
+                                                                        : request->timeout_ms;
 }

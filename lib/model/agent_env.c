@@ -235,6 +235,9 @@ metas_set(struct mu_agent_env *env, const struct mu_exec_request *request)
     for (uint32_t i = 0; i < request->meta_count; i++) {
         const struct mu_pair *pair = &request->meta[i];
 
+        if (request->is_timeout_open && strcmp(pair->name, "timeout") == 0) {
+            continue; /* The executor might have raised it. */
+        }
         if (pair->value && pair->name[0] != '\0' && !strchr(pair->name, '=')) {
             meta_set(env, pair->name, pair->value);
         }

@@ -24,6 +24,8 @@ struct mu_exec_request {
     const char *provider; /* OCF only. */
     const char *type;     /* Agent or unit name. */
     int64_t timeout_ms;
+    /* No timeout is configured: the executor raises it to the advice of the agent or the unit. */
+    bool is_timeout_open;
     int64_t delay_ms;             /* Wait this long before starting. */
     const struct mu_pair *params; /* Names without OCF_RESKEY_. */
     uint32_t params_count;

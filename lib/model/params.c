@@ -298,6 +298,12 @@ timeout_extension_ms(const struct mu_rule_input *input)
     return advised_ms > 0 ? advised_ms - TIMEOUT_DEFAULT_MS : 0;
 }
 
+bool
+mu_params_is_container(const struct mu_config_resource *resource)
+{
+    return resource->is_implied && mu_names_is_among(resource->type, "docker podman rkt");
+}
+
 static void
 timeout_resolve(const struct resolver *resolver, const struct picks *picks)
 {
@@ -311,6 +317,13 @@ timeout_resolve(const struct resolver *resolver, const struct picks *picks)
         params->timeout_ms =
             timeout_builtin_ms(resolver->resource->class_name, resolver->op_name) +
             params->extension_ms;
+    } else if (mu_params_is_container(resolver->resource) &&
+               strcmp(resolver->op_name, "stop") == 0) {
+        /* A bundle has no operations with which a user could override op_defaults. */
+        int64_t missing_ms = mu_advice_timeout_ms(picks->input) - params->timeout_ms;
+
+        params->extension_ms = missing_ms > 0 ? missing_ms : 0;
+        params->timeout_ms += params->extension_ms;
     }
 }
 
@@ -552,6 +565,21 @@ mu_params_timeout_default_ms(const struct mu_config *config,
             (is_advised ? timeout_extension_ms(input) : 0));
 }
 
+bool
+mu_params_has_default_timeout(const struct mu_config *config, const struct mu_rule_input *input)
+{
+    const char *text = mu_config_lookup(&config->op_defaults, "timeout", input, NULL);
+
+    return timeout_read(config, text, 0) > 0;
+}
+
+int64_t
+mu_params_unit_advice_ms(int64_t start_ms, int64_t stop_ms)
+{
+    /* systemd applies TimeoutStopSec to ExecStop, and again between SIGTERM and SIGKILL. */
+    return start_ms + 2 * stop_ms + UNIT_MARGIN_MS;
+}
+
 const char *
 mu_params_check_unit_stop(struct mu_arena *arena,
                           const struct mu_params_context *context,
@@ -568,7 +596,8 @@ mu_params_check_unit_stop(struct mu_arena *arena,
         return NULL;
     }
     mu_params_resolve_values(arena, context, "stop", 0, &params);
-    if (params.timeout_ms >= needed_ms) {
+    if (params.timeout_ms >= needed_ms ||
+        (!params.is_timeout_set && needed_ms < MU_ADVICE_MS_MAX)) {
         return NULL;
     }
     *ret_remedy = "set a finite TimeoutStopSec in the unit, and a longer stop "

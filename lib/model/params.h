@@ -77,6 +77,17 @@ int64_t mu_params_timeout_default_ms(const struct mu_config *config,
                                      const struct mu_rule_input *input,
                                      bool is_advised, struct mu_instant *next);
 
+/* Returns whether the configuration sets that time. */
+bool mu_params_has_default_timeout(const struct mu_config *config,
+                                   const struct mu_rule_input *input);
+
+/* Returns whether the primitive is the container of a bundle. Its stop gets at least the advice. */
+bool mu_params_is_container(const struct mu_config_resource *resource);
+
+/* Returns how long to wait for a systemd unit with this TimeoutStartSec and TimeoutStopSec. Each is
+ * 0 if it is infinite, or no part of the unit's job. */
+int64_t mu_params_unit_advice_ms(int64_t start_ms, int64_t stop_ms);
+
 /* Returns a warning if the stop timeout of the resource is below 'unit_ms', the
  * TimeoutStopSec of its systemd unit, and sets '*ret_remedy'; otherwise null.
  * INT64_MAX is infinity; 0 is unknown, and systemd's default is assumed. */

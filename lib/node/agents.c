@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "model/exposure.h"
 #include "model/names.h"
 #include "node/core_private.h"
@@ -192,6 +193,9 @@ configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_
         mu_state_level(&core->state) >= MU_FEATURE_START_DELAY) {
         request->delay_ms = params.start_delay_ms;
     }
+    if (!params.is_timeout_set) {
+        mu_overtime_allow(core, agents, exec, request);
+    }
     if (resource->guest_node != MU_CONFIG_NONE &&
         config->nodes[resource->guest_node].remote_kind == MU_REMOTE_KIND_BUNDLE) {
         request->replica_node = config->nodes[resource->guest_node].name;
@@ -223,8 +227,53 @@ params_recover(struct mu_core *core, const struct mu_agents *agents, struct mu_c
     mu_params_resolve(&core->scratch, &context, request->op.name, 0, &params);
     request->params = params.params;
     request->params_count = params.params_count;
+    request->timeout_ms = params.timeout_ms;
     if (agents->link) {
         secrets_mask(core, &context, exec, request);
+    }
+}
+
+static void
+timeout_cache(struct mu_core *core, uint32_t primitive, struct mu_op op)
+{
+    int64_t timeout_ms = mu_agents_resolve(core, core->node_id, primitive, op).timeout_ms;
+    const struct mu_pair pair = {"timeout",
+                                 mu_text_make(&core->scratch, "%lld", (long long)timeout_ms)};
+
+    mu_param_cache_put(core, op, &pair, 1);
+}
+
+/* Keeps the resource's own timeouts for the operations that can follow its removal. */
+static void
+timeouts_cache(struct mu_core *core, uint32_t primitive, const char *name)
+{
+    const struct mu_config_resource *resource = &core->state.config->resources[primitive];
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (mu_names_is_among(resource->ops[i].name, "stop demote")) {
+            timeout_cache(core, primitive, (struct mu_op){name, resource->ops[i].name, 0});
+        }
+    }
+    if (mu_params_is_container(resource)) {
+        timeout_cache(core, primitive, (struct mu_op){name, "stop", 0});
+    }
+}
+
+/* Sets the parameters and the timeout that the resource had. The timeout is 0 if unknown. */
+static void
+removed_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
+             struct mu_exec_request *request)
+{
+    const struct mu_pair *timeout;
+    uint32_t count;
+
+    if (agents->link || !mu_param_cache_get(core, mu_param_cache_key(request->op.resource),
+                                            &request->params, &request->params_count)) {
+        params_recover(core, agents, exec, request);
+    } else if (request->op.interval_ms > 0 ||
+               !mu_param_cache_get(core, request->op, &timeout, &count) ||
+               mu_text_parse_int64(timeout->value, &request->timeout_ms) < 0) {
+        request->timeout_ms = 0;
     }
 }
 
@@ -245,10 +294,7 @@ mu_agents_prepare(struct mu_core *core, struct mu_agents *agents, struct mu_core
         mu_jobs_stop_bound(core, agents->node_id, exec->op.resource);
     }
     if (run.is_removed) {
-        if (agents->link ||
-            !mu_param_cache_get(core, key, &request->params, &request->params_count)) {
-            params_recover(core, agents, exec, request);
-        }
+        removed_fill(core, agents, exec, request);
         return run;
     }
     configured_fill(core, agents, exec, primitive, request);
@@ -258,6 +304,7 @@ mu_agents_prepare(struct mu_core *core, struct mu_agents *agents, struct mu_core
         secrets_mask(core, &context, exec, request);
     } else {
         mu_param_cache_put(core, key, request->params, request->params_count);
+        timeouts_cache(core, primitive, request->op.resource);
     }
     return run;
 }

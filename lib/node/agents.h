@@ -101,6 +101,11 @@ struct mu_op_result mu_agents_make_result(const struct mu_core *core,
                                           const struct mu_exec_result *event);
 
 /* overtime.c: extends the deadlines of pending operations. */
+/* Lets the executor raise the timeout of 'request', which is not configured, where it can. */
+void mu_overtime_allow(const struct mu_core *core, const struct mu_agents *agents,
+                       struct mu_core_exec *exec, struct mu_exec_request *request);
+/* Extends the operations that run beyond their planned timeout. */
+void mu_overtime_consider(struct mu_core *core, struct mu_agents *agents);
 /* Call this repeatedly while 'cause' delays the result of the operation 'op_id'. */
 void mu_overtime_extend(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id);
 

@@ -141,6 +141,7 @@ probe_substitute(const struct mu_core *core, const struct mu_pending_op *flight,
     exec->is_probe_for_stop = true;
     run->request.op.name = "monitor";
     run->request.timeout_ms = timeout_ms;
+    run->request.is_timeout_open = false;
 }
 
 bool
@@ -157,6 +158,36 @@ is_admitted(struct mu_core *core, struct mu_agents *agents, const struct mu_pend
     }
     return !mu_links_is_yielding(core) &&
            (!mu_work_is_launch(flight) || mu_links_admit(core, agents->node_id));
+}
+
+/* The plan knows only the defaults for a removed resource, whose stop takes as long as ever. */
+static void
+timeout_set(struct mu_core *core, const struct mu_agents *agents,
+            const struct mu_pending_op *pending, struct mu_core_exec *exec, struct mu_link_do *run)
+{
+    const struct mu_rule_input input = {.now_ms = core->wall_ms,
+                                        .agent_class = pending->agent.class_name,
+                                        .agent_provider = run->request.provider,
+                                        .agent_type = pending->agent.type,
+                                        .op_name = pending->op.name};
+
+    exec->timeout_ms = pending->timeout_ms;
+    if (run->is_removed && run->request.timeout_ms > pending->timeout_ms &&
+        mu_state_level(&core->state) >= MU_FEATURE_EXTEND) {
+        exec->limit_ms = run->request.timeout_ms;
+        return;
+    }
+    if (run->is_removed && core->state.config &&
+        !mu_params_has_default_timeout(core->state.config, &input)) {
+        mu_overtime_allow(core, agents, exec, &run->request);
+    } else if (!run->is_removed && run->request.timeout_ms != pending->timeout_ms) {
+        /* Agents pace themselves by it, and an older coordinator has other defaults. */
+        const struct mu_pair timeout = {
+            "timeout", mu_text_make(&core->scratch, "%lld", (long long)pending->timeout_ms)};
+
+        mu_agents_add_meta(core, run, &timeout, 1);
+    }
+    run->request.timeout_ms = pending->timeout_ms;
 }
 
 static void
@@ -191,14 +222,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     run.request.agent_class = mu_names_agent_class(flight->agent.class_name);
     run.request.provider = *flight->agent.provider ? flight->agent.provider : NULL;
     run.request.type = flight->agent.type;
-    if (run.request.timeout_ms != flight->timeout_ms && !run.is_removed) {
-        /* Agents pace themselves by it, and an older coordinator has other defaults. */
-        const struct mu_pair timeout = {
-            "timeout", mu_text_make(&core->scratch, "%lld", (long long)flight->timeout_ms)};
-
-        mu_agents_add_meta(core, &run, &timeout, 1);
-    }
-    run.request.timeout_ms = flight->timeout_ms;
+    timeout_set(core, agents, flight, exec, &run);
     mu_agents_add_meta(core, &run, flight->meta, flight->meta_count);
     if (!is_probed) {
         probe_substitute(core, flight, exec, &run);
@@ -630,6 +654,7 @@ mu_execution_consider(struct mu_core *core, struct mu_agents *agents)
         deferred_retry(core, agents);
     }
     mu_recurring_consider(core, agents);
+    mu_overtime_consider(core, agents);
 }
 
 struct mu_instant

@@ -110,6 +110,7 @@ welcomed(struct mu_core *core, struct mu_core_link *link, const struct mu_link_w
     link->phase = MU_LINK_PHASE_WELCOMED;
     mu_text_clean_to(link->boot_id, sizeof(link->boot_id), welcome->boot_id, MU_TEXT_LINE);
     mu_text_clean_to(link->release, sizeof(link->release), welcome->release, MU_TEXT_LINE);
+    link->version = welcome->version;
     link->incarnation = welcome->incarnation;
     link->previous =
         (struct mu_state_link){.epoch = welcome->previous.epoch, .op_id = welcome->previous.op_id};

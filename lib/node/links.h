@@ -65,6 +65,7 @@ struct mu_core_link {
     /* From WELCOME. */
     char boot_id[MU_NAME_SIZE_MAX];
     char release[64];
+    uint32_t version; /* Of the link protocol. */
     uint64_t incarnation;
     struct mu_state_link previous;
     uint64_t sequence;

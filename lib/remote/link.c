@@ -132,6 +132,18 @@ beat_visit(struct mu_archive *archive, struct mu_link_beat *beat)
 }
 
 static void
+flags_visit(struct mu_archive *archive, struct mu_exec_request *request)
+{
+    enum { BESIDE = 1, TIMEOUT_OPEN = 2, BOUND = 4 };
+    unsigned flags = mu_archive_enum(
+        archive, (request->is_beside ? BESIDE : 0) | (request->is_timeout_open ? TIMEOUT_OPEN : 0),
+        BOUND);
+
+    request->is_beside = (flags & BESIDE) != 0;
+    request->is_timeout_open = (flags & TIMEOUT_OPEN) != 0;
+}
+
+static void
 run_visit(struct mu_archive *archive, struct mu_link_do *run)
 {
     struct mu_exec_request *request = &run->request;
@@ -151,7 +163,7 @@ run_visit(struct mu_archive *archive, struct mu_link_do *run)
     pairs_visit(archive, &request->meta, &request->meta_count);
     mu_archive_u32(archive, &run->planned_count);
     require(archive, run->planned_count <= request->meta_count);
-    mu_archive_bool(archive, &request->is_beside);
+    flags_visit(archive, request);
     optional_visit(archive, &request->replica_node, MU_NAME_SIZE_MAX);
     require(archive,
             *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);

@@ -166,6 +166,7 @@ run_start(struct mu_remote *remote, const struct mu_link_frame *order, bool is_p
     if (is_probe_for_stop) {
         request.op.name = "monitor";
         request.timeout_ms = order->run.probe_ms;
+        request.is_timeout_open = false;
     }
     *mu_vec_add(&remote->own, &remote->operations.runs) =
         (struct mu_remote_run){.exec_id = request.exec_id,
