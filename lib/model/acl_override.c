@@ -5,6 +5,7 @@
 
 #include "base/index.h"
 #include "base/vec.h"
+#include "model/drain_mark.h"
 #include "model/names.h"
 
 /* A set that is left out of the check if the user may write 'pair'. */
@@ -170,6 +171,7 @@ mu_acl_override_may_set(struct mu_arena *scratch, const struct mu_doc *cib,
     struct mu_doc *trial;
     bool may_set;
 
+    name = strncmp(name, MU_DRAIN_MARK, strlen(MU_DRAIN_MARK)) == 0 ? "standby" : name;
     if (!mu_names_is_among(name, "standby maintenance")) {
         return false;
     }

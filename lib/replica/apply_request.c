@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "model/failcount.h"
 #include "replica/apply.h"
+#include "replica/drained_role.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
 #include "replica/guest_record.h"
@@ -383,6 +384,10 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
                       "invalid attribute name \"%.40s\": empty or too long",
                       body->name);
         return -EBADMSG;
+    }
+    if (mu_drained_role_set(apply, body->name, body->has_value ? body->value : NULL)) {
+        mu_apply_touch(apply);
+        return 0;
     }
     node = mu_state_get_node(state, found->id);
     if (body->delay_ms > 0 && !is_shutdown) {

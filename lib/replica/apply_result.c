@@ -10,6 +10,7 @@
 #include "model/names.h"
 #include "model/status_edit.h"
 #include "replica/apply_link.h"
+#include "replica/drained_role.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
 #include "replica/guest_record.h"
@@ -287,6 +288,7 @@ success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t
                                                      .call_id = apply->state->next_call_id - 1,
                                                      .newest_ms = exec_ms});
     }
+    mu_drained_role_note_success(apply, flight);
     if (flight->task == MU_TASK_STOP) {
         mu_apply_remote_stopped(apply, flight->op.resource);
     } else if (flight->task == MU_TASK_MONITOR) {

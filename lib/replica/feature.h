@@ -72,6 +72,8 @@ enum {
     MU_FEATURE_EXTEND = 9,
     /* A forced start uses the newest configuration that any node could not store. */
     MU_FEATURE_FALLBACK = 9,
+    /* All nodes record displaced promoted roles, and demoted instances that must stop. */
+    MU_FEATURE_DRAINED_ROLE = 9,
     /* A request to fence names its action, and is also carried out for a node that has left. */
     MU_FEATURE_FENCE_REQUEST = 9,
     /* A ticket change is committed to disk, and a ticket ends with its lease. */

@@ -6,6 +6,7 @@
 #include "base/panic.h"
 #include "model/failcount.h"
 #include "replica/apply_link.h"
+#include "replica/drained_role.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
@@ -405,6 +406,7 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     flight->lock_ms = action->lock_ms;
     flight->action = index;
     mu_apply_link_release(state, flight);
+    mu_drained_role_note_launch(apply, flight);
     outcome = mu_apply_add(apply, MU_OUTCOME_LAUNCH);
     outcome->op_id = action->op_id;
     outcome->node_id = action->node_id;

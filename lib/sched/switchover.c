@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
-#include "model/names.h"
+#include "model/drain_mark.h"
 #include "model/override.h"
 #include "model/params.h"
 #include "model/update_mark.h"
@@ -15,30 +15,32 @@ struct switchover {
     bool *may_run;    /* For each node: it gets no ban. */
     bool has_demoted; /* A former primary is still to be stopped. */
     bool has_stopped; /* The start of a stopped instance is deferred. */
-    bool is_blocked;  /* A former primary cannot be stopped, so the promotion is banned instead. */
+    bool is_blocked;  /* The former primary cannot stop yet, so the promotion is banned instead. */
 };
 
-/* An update moves roles unattended, so it assumes the worst of every agent. */
 static bool
-is_required(const struct mu_snapshot *snapshot, uint32_t primitive)
+has_mark(const struct mu_snapshot *snapshot, const char *name)
 {
-    const struct mu_params_context context = {
-        .config = snapshot->config, .resource = primitive, .now_ms = snapshot->now_ms};
-    const char *text = mu_params_meta(&context, "stop-before-promote", NULL);
-    bool is_on;
-
-    if (text && mu_text_parse_bool(text, &is_on) == 0) {
-        return is_on;
-    }
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const struct mu_status_node *node = &snapshot->status->nodes[i];
 
-        if (mu_pair_find(node->attributes, node->attributes_count, MU_UPDATE_MARK)) {
+        if (mu_pair_find(node->attributes, node->attributes_count, name)) {
             return true;
         }
     }
-    return mu_names_is_among(snapshot->config->resources[primitive].type,
-                             "SAPHana SAPHanaController");
+    return false;
+}
+
+static bool
+is_required(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t primitive)
+{
+    const struct mu_params_context context = {
+        .config = snapshot->config, .resource = primitive, .now_ms = snapshot->now_ms};
+    const char *mark =
+        mu_text_make(arena, MU_DRAIN_MARK "%s", snapshot->config->resources[primitive].id);
+
+    return mu_drain_mark_needs_stop(&context,
+                                    has_mark(snapshot, MU_UPDATE_MARK) || has_mark(snapshot, mark));
 }
 
 /* A 'node' of MU_PLAN_NONE matches any node. */
@@ -59,7 +61,8 @@ is_planned(const struct mu_plan *plan, enum mu_task task, uint32_t primitive, ui
 /* Tells whether an earlier plan has demoted an instance, and has not stopped it. The record of a
  * failed stop replaces that of the demotion. */
 static bool
-was_demoted(const struct mu_snapshot *snapshot, const struct mu_plan_placement *place)
+was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+            const struct mu_plan_placement *place)
 {
     const struct mu_status_node *node = &snapshot->status->nodes[place->node];
     const char *id = snapshot->config->resources[place->primitive].id;
@@ -77,8 +80,9 @@ was_demoted(const struct mu_snapshot *snapshot, const struct mu_plan_placement *
             }
         }
     }
-    return last && (last->task == MU_OP_TASK_DEMOTE ||
-                    (last->task == MU_OP_TASK_STOP && last->rc != MU_RC_OK));
+    return (last && (last->task == MU_OP_TASK_DEMOTE ||
+                     (last->task == MU_OP_TASK_STOP && last->rc != MU_RC_OK))) ||
+           has_mark(snapshot, mu_drain_mark_name_demoted(arena, id, node->name));
 }
 
 /* Tells whether the instance at 'place' has at least 'role' before the plan. */
@@ -112,13 +116,25 @@ primaries_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return marks;
 }
 
+static bool
+is_starting(const struct mu_plan *plan, uint32_t primitive, uint32_t node)
+{
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        if (plan->before[i].primitive == primitive && plan->before[i].pending_node == node &&
+            mu_text_equal_or_null(plan->before[i].pending_task, "start")) {
+            return true;
+        }
+    }
+    return is_planned(plan, MU_TASK_START, primitive, node);
+}
+
 static struct switchover
 switchover_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                 const struct mu_plan *plan, const struct mu_action *promotion)
 {
     const uint32_t primitive = promotion->primitive;
     /* When the whole clone starts, its agent might need all instances for the promotion. */
-    const bool is_cold = is_planned(plan, MU_TASK_START, primitive, promotion->node);
+    const bool is_cold = is_starting(plan, primitive, promotion->node);
     struct switchover found = {
         .primitive = primitive, .may_run = mu_arena_new(arena, bool, snapshot->status->nodes_count)};
 
@@ -131,10 +147,11 @@ switchover_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             continue;
         }
         if (is_replica && has_role(plan, place, MU_ROLE_STARTED) &&
-            (was_demoted(snapshot, place) ||
+            (was_demoted(arena, snapshot, place) ||
              is_planned(plan, MU_TASK_DEMOTE, primitive, place->node))) {
             found.has_demoted = true;
-            found.is_blocked |= !place->is_managed;
+            /* A successor that is still starting needs the primary in order to catch up. */
+            found.is_blocked |= !place->is_managed || is_cold;
         } else if (is_replica && !is_cold && !has_role(plan, place, MU_ROLE_STARTED)) {
             found.has_stopped = true;
         } else {
@@ -195,7 +212,7 @@ mu_switchover_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot, u
         struct switchover found;
 
         if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_PROMOTE ||
-            action->primitive == MU_PLAN_NONE || !is_required(snapshot, action->primitive)) {
+            action->primitive == MU_PLAN_NONE || !is_required(arena, snapshot, action->primitive)) {
             continue;
         }
         found = switchover_find(arena, snapshot, plan, action);

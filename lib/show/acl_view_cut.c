@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/acl_partial.h"
+#include "model/drain_mark.h"
 #include "model/names.h"
 #include "model/update_mark.h"
 #include "show/acl_view.h"
@@ -21,7 +22,8 @@ enum { WORD_SIZE_MAX = 256 };
 static size_t
 prefix_length(const char *text, size_t length)
 {
-    static const char *const prefixes[] = {"fail-count-", "last-failure-", "master-"};
+    static const char *const prefixes[] = {"fail-count-", "last-failure-", "master-", MU_DRAIN_MARK,
+                                           MU_DRAIN_MARK_DEMOTED};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) &&
@@ -64,7 +66,7 @@ static bool
 is_hidden_attribute(const struct mu_acl_view *view, const char *name, size_t length)
 {
     size_t prefix = prefix_length(name, length);
-    const char *end = memchr(name, '#', length);
+    const char *end = memchr(name + prefix, '#', length - prefix);
 
     return prefix > 0 && is_hidden_word(view, name + prefix,
                                         (end ? (size_t)(end - name) : length) - prefix);

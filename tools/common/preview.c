@@ -760,9 +760,14 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
         write_actions(edit->tool, later, next,
                       edit->reverts_to    ? "after that, the change is reverted, and "
                       : is_clearing(plan) ? "with the failures cleared, "
-                      : is_switching(plan) ? "after the promotion, "
+                      : is_switching(plan) ? "after that, "
                                           : "with the remote nodes connected, ",
                       &own);
+        if (is_switching(next)) {
+            later = mu_inject_plan(arena, later, next);
+            next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
+            write_actions(edit->tool, later, next, "finally, ", &own);
+        }
         write_outcome(later, next, &own);
         add_folded(edit->tool, snapshot, &own, text);
     } else if (move) {

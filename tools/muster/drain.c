@@ -12,6 +12,7 @@
 #include "tools/common/live.h"
 #include "tools/common/output.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/drain_role.h"
 
 enum { DEADLINE_MS = 600000 };
 
@@ -93,6 +94,10 @@ has_settled(const struct drain *drain, const json_t *status)
     {
         const json_t *now = mu_live_resource(status, mu_field_text(one, "id"));
 
+        /* Its role goes to another instance, which only an idle cluster is sure to show. */
+        if (is_at_work(one, drain->node) && mu_field_is(one, "role", "Promoted")) {
+            return false;
+        }
         if (now && is_at_work(one, drain->node) &&
             (mu_field_text(now, "pending") || mu_field_text(now, "reason"))) {
             return false;
@@ -123,6 +128,31 @@ is_enough(const json_t *status, void *context)
            (is_idle || (drain->is_empty && has_settled(drain, status)));
 }
 
+/* Tells where the promoted role of the instance 'id' has gone. */
+static void
+report_role(struct mu_tool *tool, const char *id, const json_t *after)
+{
+    const char *primitive = mu_arena_strndup(&tool->arena, id, strcspn(id, ":"));
+    bool is_found = false;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(after, "resources"), i, one)
+    {
+        const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
+
+        if (node && mu_field_is(one, "role", "Promoted") &&
+            mu_text_is_instance(mu_field_text(one, "id"), primitive)) {
+            mu_output_format("  %s is promoted on %s\n", primitive, node);
+            is_found = true;
+        }
+    }
+    if (!is_found) {
+        mu_output_format("  %s is not promoted on any node; run \"muster why %s\"\n", primitive,
+                         primitive);
+    }
+}
+
 /* Tells what became of one resource; returns 1 when it is still there. */
 static int
 report_one(struct mu_tool *tool, const struct drain *drain,
@@ -148,6 +178,8 @@ report_one(struct mu_tool *tool, const struct drain *drain,
     if (is_left) {
         mu_output_format("  %s is still on the node%s%s\n", id,
                          reason ? ": " : "", reason ? reason : "");
+    } else if (id && mu_field_is(entry, "role", "Promoted")) {
+        report_role(tool, id, after);
     } else if (*places) {
         mu_output_format("  %s is running on %s\n", id, places);
     } else {
@@ -223,6 +255,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     }
     drain.before = before;
     if (!code) {
+        mu_drain_role_mark_all(tool, drain.node, before);
         code = set_standby(tool, drain.node);
     }
     if (!code) {

@@ -22,6 +22,7 @@
 #include "tools/common/live.h"
 #include "tools/common/output.h"
 #include "tools/common/request.h"
+#include "tools/muster/drain_role.h"
 
 enum { TIMEOUT_MS = 600000, POLL_MS = 200, EVENTS_COUNT_MAX = 2000 };
 
@@ -369,13 +370,6 @@ overrides_set(struct mu_live_drill *drill, int phase)
     return true;
 }
 
-/* After an interruption a promoted role can still move, so its protection is left to expire. */
-static bool
-overrides_end(struct mu_live_drill *drill)
-{
-    return overrides_set(drill, is_interrupted ? MU_LIVE_DRILL_BETWEEN : MU_LIVE_DRILL_PHASES);
-}
-
 static int
 failover_start(struct mu_live_drill *drill)
 {
@@ -390,6 +384,15 @@ failover_start(struct mu_live_drill *drill)
     drill->verdict = "incomplete";
     drill->events_ms = drill->phases[MU_LIVE_DRILL_FAILOVER].started_ms = mu_tool_now_ms();
     code = report_save(drill);
+    for (size_t i = 0; i < drill->services.count && !code; i++) {
+        const struct mu_live_drill_service *service = &drill->services.items[i];
+        const char *home = json_object_iter_key(json_object_iter(service->home));
+
+        /* If the drill is killed, the role returns just when the overrides have expired. */
+        if (service->needs_stop && home) {
+            mu_drain_role_mark(drill->tool, drill->origin, service->id, home);
+        }
+    }
     code = code ? code : mu_live_drill_hold(drill, MU_LIVE_DRILL_FAILOVER);
     if (!code && drill->method == MU_LIVE_DRILL_FENCE) {
         struct mu_tool_voice voice = mu_tool_hush(drill->tool);
@@ -419,7 +422,7 @@ failback_run(struct mu_live_drill *drill)
     }
     is_complete = is_complete && overrides_set(drill, MU_LIVE_DRILL_FAILBACK) &&
                   goal_await(drill, GOAL_HOME);
-    if (overrides_end(drill) && is_complete) {
+    if (overrides_set(drill, MU_LIVE_DRILL_PHASES) && is_complete) {
         (void)goal_await(drill, GOAL_HEALTHY);
     }
     phase_finish(drill, MU_LIVE_DRILL_FAILBACK, is_complete);
@@ -475,7 +478,7 @@ drill_execute(struct mu_live_drill *drill)
                            "as soon as a fence device works; see RECOVERY in muster-drill-live(8)");
     }
     if (is_fencing_pending(drill) || is_interrupted) {
-        (void)overrides_end(drill);
+        (void)overrides_set(drill, MU_LIVE_DRILL_PHASES);
     } else {
         failback_run(drill);
     }

@@ -470,6 +470,8 @@ phases_predict(struct mu_live_drill *drill, const struct mu_doc *cib)
     later = is_fenced ? mu_inject_node_joined(arena, later, origin) : later;
     config_replace(arena, later, back.snapshot->config);
     replan(&back, later);
+    /* A role returns only in the plan after the one that starts its instance. */
+    effects_predict(drill, &back, MU_LIVE_DRILL_FAILBACK);
     effects_predict(drill, &back, MU_LIVE_DRILL_FAILBACK);
     return MU_TOOL_OK;
 }
