@@ -5,6 +5,7 @@
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -134,6 +135,35 @@ class LiveDrill(LabTest):
         report = self.drill("db")
         self.assert_round_trip(report, "db", "node2", "Promoted")
         self.assert_stopped_for_promotions(report)
+
+    def test_a_displaced_role_returns_with_a_stop(self):
+        def operations():
+            self.settle()
+            return re.findall(r'(start|stop|promote|demote) of resource "db" on node "(\w+)" succeeded',
+                              self.lab.log("node1", "musterd.log"))
+
+        def assert_returned():
+            done = operations()[-5:]
+            other = done[-1][1]
+            self.assertEqual(done, [("start", "node2"), ("demote", other), ("stop", other),
+                                    ("promote", "node2"), ("start", other)])
+            self.assertNotIn("#drained", self.good("node", "show"))
+
+        self.good("configure", "location", "db-home", "dbs", "role=Promoted", "1000:", "node2")
+        self.addCleanup(self.good, "configure", "delete", "db-home")
+        self.addCleanup(self.good, "node", "attribute", "node2", "delete", "standby")
+        self.assertRegex(self.good("node", "drain", "node2"), "db is promoted on node[13]")
+        self.assertIn("#drained-db=node2", self.good("node", "show", "node3"))
+        self.good("node", "online", "node2")
+        assert_returned()
+        self.good("cluster", "update", "--node", "node2", "--", "true")
+        assert_returned()
+
+    def test_no_move_promotes_against_the_agent(self):
+        self.addCleanup(self.good, "node", "status-attr", "node3", "set", "master-db", "5")
+        self.good("node", "status-attr", "node3", "set", "master-db", "-1")
+        self.assertIn("promotion score is -1", self.tool("resource", "move", "dbs", "node3").stderr)
+        self.assertEqual(self.configuration(), self.original)
 
     def test_remote_node_and_mandatory_location(self):
         for subject, method in ("remote1", "standby"), ("edge", "ban"):

@@ -334,6 +334,26 @@ exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"
             self.good("resource", "clear", "a", "--wait")
         self.assert_nothing_left()
 
+    def test_a_clone_is_banned_and_moved_without_a_node(self):
+        self.define("a")
+        self.good("configure", "clone", "all", "a", "--wait")
+        self.good("resource", "move", "all", "force")
+        self.assertNotIn("cli-ban", self.configuration())
+        self.assertIn("several nodes", self.said("resource", "ban", "all"))
+        self.assertIn("cli-ban-all-on-", self.configuration())
+
+    def test_an_online_node_is_not_deleted(self):
+        self.assertIn("cluster remove node2", self.refused("node", "delete", "node2"))
+
+    def test_crm_restarts_a_stopped_resource_and_clears_an_online_node(self):
+        self.define("a")
+        self.good("resource", "stop", "a*", "--wait")
+        self.good("resource", "failcount", "a", "set", "node2", "1")
+        self.lab.shell("node1", 'ln -sf "$(command -v muster)" /run/crm && '
+                                "/run/crm resource restart a && /run/crm node clearstate node2")
+        self.assertTrue(self.place("a"))
+        self.assertIn("value=0", self.good("resource", "failcount", "a", "show", "node2"))
+
     def test_shutdown_of_the_operating_system_drains(self):
         self.define("a", "b", "c")
         node = [name for name in self.lab.nodes if name != "node1"

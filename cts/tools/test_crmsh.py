@@ -49,6 +49,7 @@ STATUS = "".join(f'<node_state id="{number}" uname="{name}" in_ccm="true" crmd="
 # them. "!" then puts the active nodes in standby, which shows what is managed or banned.
 SAMPLE = [
     "resource move dbs force", "resource move dbs alpha force", "resource ban dbs",
+    "node attribute gamma set master-db -1; resource move dbs gamma force",
     "resource meta db set promoted-max 2",
     "resource stop last; resource meta both set target-role Started",
     "resource unmanage one; resource maintenance one off !",
@@ -70,6 +71,14 @@ OTHERS = [
         ("stop last", "start both"), ("start last", "stop both"), ("unmanage last", "manage both"),
         ("maintenance last", "manage both"), ("maintenance one", "manage one"),
         ("maintenance dbs", "unmanage db"), ("stop log", "start stacks"))),
+    "node attribute gamma delete master-db; resource move dbs gamma",
+    "resource move dbs force; resource move dbs beta",
+    "resource param db set state /a; resource param dbs set state /b",
+    "resource param last set fake 1; resource param both set fake 2",
+    "resource utilization db set cpu 1; resource utilization dbs set cpu 9",
+    "resource meta db set target-role Stopped; resource promote dbs",
+    "resource stop log; resource promote stacks",
+    "resource stop d*", "resource unmanage tagged !", "resource ban last; resource clear both",
     "resource migrate one beta", "resource move one beta PT1H", "resource move dbs PT1H force",
     "resource ban one PT1H", "resource ban one alpha PT1H force", "-F resource move dbs",
     "-F resource move dbs gamma", "resource move dbs beta force", "resource stop tagged both",
@@ -84,10 +93,8 @@ OTHERS = [
     "node attribute alpha set master-db 99", "node attribute beta delete master-db",
     "node utilization alpha set cpu 0", "node utilization alpha delete cpu",
 ]
-# Pacemaker 2.1.5 answers the move of a cloned group to a node by starting it there repeatedly.
 ALL = [f"resource {form.format(name)}" for form in RESOURCE_FORMS
-       for name in ("one", "both", "last", "copies", "dbs", "db", "log")
-       if not form.format(name).startswith("move log gamma")] + OTHERS
+       for name in ("one", "both", "last", "copies", "dbs", "db", "log")] + OTHERS
 
 
 def name_the_clone(command):
@@ -121,7 +128,16 @@ class Crmsh(OnFile):
             return done.stderr
         if command.endswith("!"):
             self.good("node", "standby", "alpha", "beta")
-        return self.settle()
+        actions = self.settle()
+        # Pacemaker 2.1.5 answers the move of a cloned group by also starting all its instances there.
+        if re.search("move (log|stacks) gamma", command):
+            return [one for one in actions if re.search("promote|demote", one)
+                    or ("force" in command and "stop on beta" in one)]
+        return actions
+
+    def test_a_demotion_starts_no_plain_resource(self):
+        self.good("configure", "primitive", "one", DUMMY, "meta", "target-role=Stopped")
+        self.refused("resource", "demote", "one", holds="not promotable")
 
     def test_commands_cause_the_same_actions(self):
         link = f"{self.folder}/crm"

@@ -764,11 +764,12 @@ mu_edit_move(struct mu_doc *cib, const struct mu_edit_place *wanted,
     int r = mu_edit_begin(&edit, cib, report);
 
     /* Its instances are on the other nodes already: what moves is the role. */
-    where.is_promoted = wanted->is_promoted || promotable;
+    where.is_promoted = !wanted->is_plain && (wanted->is_promoted || promotable);
     if (r == 0) {
         r = place_begin(&edit, place, &resource);
     }
     if (r == 0 && promotable) {
+        places_remove(&edit, resource, place->node, true);
         resource = mu_arena_strdup(&edit.arena, promotable);
     }
     if (r == 0) {

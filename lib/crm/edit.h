@@ -126,6 +126,8 @@ struct mu_edit_place {
     bool is_promoted;  /* Only where it would run in the promoted role. */
     bool is_once;      /* Move only: it is over as soon as the resource is
                           there; see model/override.h. */
+    bool is_plain;     /* Move only: as in crmsh, it does not name the promoted role, and so
+                          promotes no instance against its promotion score. */
 };
 
 /* Returns the id of the promotable clone that is the resource or is around it;

@@ -91,4 +91,11 @@ MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
 int mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,
                          char **argv);
 
+/* Tells whether the program runs as "crm"; see DIFFERENCES FROM CRMSH in muster-resource(8). */
+static inline bool
+mu_muster_is_crm(const struct mu_tool *tool)
+{
+    return mu_text_equal(tool->program, "crm");
+}
+
 #endif /* MU_TOOLS_MUSTER_COMMANDS_H */

@@ -9,6 +9,7 @@
 
 #include "base/time.h"
 #include "crm/edit.h"
+#include "sched/intent.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
@@ -20,6 +21,7 @@
 #include "tools/common/preview.h"
 #include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
+#include "whatif/update_replica.h"
 
 enum {
     MOVE_LIMIT_MS = 3600000,  /* A move ends after that in any case. */
@@ -41,17 +43,11 @@ struct place {
     bool is_there;     /* It runs there already. */
     bool is_promoted;  /* It is the promoted role of a clone that moves. */
     bool is_leaving;   /* A move that bans the current node, as "force" does in crmsh. */
+    bool is_plain;     /* See struct mu_edit_place. */
     bool is_followed;  /* The command waits for the move. */
     const char *from;  /* The node that such a move has banned, or null. */
     const char *note;  /* What comes after it, for --dry-run. */
 };
-
-/* Under that name, a move keeps its constraint and -F means "force", as in crmsh. */
-static bool
-is_crm(const struct mu_tool *tool)
-{
-    return strcmp(tool->program, "crm") == 0;
-}
 
 static int
 read_end(struct mu_tool *tool, const char *span, bool is_staying,
@@ -66,7 +62,7 @@ read_end(struct mu_tool *tool, const char *span, bool is_staying,
     }
     if (place->kind == PLACE_MOVE && !place->until && !is_staying) {
         place->is_followed = true;
-        place->is_once = !place->is_leaving && !is_crm(tool);
+        place->is_once = !place->is_leaving && !mu_muster_is_crm(tool);
     }
     if (place->is_once) {
         place->until = mu_moment_text(tool, mu_tool_now_ms() + MOVE_LIMIT_MS);
@@ -107,7 +103,7 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct place *place)
     }
     place->resource = argv[0];
     place->node = place->named = argc == 2 ? argv[1] : NULL;
-    place->is_leaving |= tool->is_forced && is_crm(tool);
+    place->is_leaving |= tool->is_forced && mu_muster_is_crm(tool);
     place->is_leaving &= place->kind == PLACE_MOVE;
     return read_end(tool, span, is_staying, place);
 }
@@ -121,7 +117,8 @@ put(struct mu_doc *doc, const struct place *place, struct mu_report *report)
                                         .node = place->node,
                                         .until = is_held ? NULL : place->until,
                                         .is_promoted = place->is_promoted,
-                                        .is_once = place->is_once};
+                                        .is_once = place->is_once,
+                                        .is_plain = place->is_plain};
 
     switch (place->kind) {
     case PLACE_MOVE:
@@ -135,7 +132,7 @@ put(struct mu_doc *doc, const struct place *place, struct mu_report *report)
 }
 
 /* Finds the only node on which the resource is promoted or, failing that, active. It is an error
- * that there is none, unless the command has named a node. */
+ * that there is none, unless the command has named a node. Of several, a ban takes the first. */
 static int
 source_find(struct mu_cib_edit *edit, const struct place *place, const char **ret_node)
 {
@@ -154,9 +151,15 @@ source_find(struct mu_cib_edit *edit, const struct place *place, const char **re
         *ret_node = mu_forecast_place(&now, place->resource, false);
     } else if (!place->named && count == 0 && (edit->tool->file || edit->tool->draft)) {
         return mu_error_missing(edit->tool, "NODE");
-    } else if (!place->named) {
-        return mu_tool_fail(edit->tool, "resource \"%s\" is %s; specify a node", place->resource,
-                            count == 0 ? "not running on any node" : "active on several nodes");
+    } else if (!place->named && count == 0) {
+        return mu_tool_fail(edit->tool, "resource \"%s\" is not running on any node; specify a node",
+                            place->resource);
+    } else if (!place->named && place->kind == PLACE_BAN) {
+        *ret_node = mu_forecast_place(&now, place->resource, false);
+        mu_tool_warn(edit->tool,
+                     "resource \"%s\" is active on several nodes, and the ban applies to node "
+                     "\"%s\" only; to choose the node, specify it",
+                     place->resource, *ret_node);
     }
     return MU_TOOL_OK;
 }
@@ -165,7 +168,8 @@ source_find(struct mu_cib_edit *edit, const struct place *place, const char **re
 static int
 source_ban(struct mu_cib_edit *edit, struct place *place)
 {
-    struct mu_edit_place ban = {.resource = place->resource, .until = place->until};
+    struct mu_edit_place ban = {.resource = place->resource,
+                                .until = place->is_once ? NULL : place->until};
     struct mu_report report;
     int code = source_find(edit, place, &ban.node);
 
@@ -185,12 +189,10 @@ static int
 leave(struct mu_cib_edit *edit, struct place *place)
 {
     struct mu_forecast after;
-    int code;
+    int code = mu_forecast_make(edit->tool, edit->doc, &after);
 
     place->until = place->is_once ? NULL : place->until;
     place->is_once = false;
-    code = source_ban(edit, place);
-    code = code ? code : mu_forecast_make(edit->tool, edit->doc, &after);
     if (!code) {
         after.is_promoted = place->is_promoted;
         place->node = mu_forecast_place(&after, place->resource, true);
@@ -262,12 +264,54 @@ promoted_note(struct mu_tool *tool, const struct place *place)
 static const char *
 remains(struct mu_tool *tool, const struct place *place)
 {
-    if (place->is_once) {
+    if (place->is_once && !place->from) {
         return "no constraint remains";
     }
     return mu_text_make(&tool->arena, "%s stays %s %s until you run \"%s resource clear %s\"",
                         place->resource, place->from ? "banned from" : "pinned to",
                         place->from ? place->from : place->node, tool->program, place->resource);
+}
+
+/* A constraint on the promoted role outweighs a finite score with which the agent objects. */
+static int
+score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const struct place *place)
+{
+    const struct mu_snapshot *snapshot = forecast->snapshot;
+    const struct mu_update_replicas now = {&tool->arena, snapshot, forecast->plan};
+    const uint32_t resource = mu_config_find_resource(snapshot->config, place->resource);
+
+    for (uint32_t i = 0; i < now.plan->before_count; i++) {
+        const struct mu_plan_placement *one = &now.plan->before[i];
+        int32_t score;
+
+        if (!mu_update_replica_test(&now, one) || one->role == MU_ROLE_PROMOTED ||
+            !mu_intent_is_below(snapshot->config, one->primitive, resource) ||
+            strcmp(snapshot->status->nodes[mu_update_replica_host(&now, one->node)].name,
+                   place->node) != 0) {
+            continue;
+        }
+        score = mu_update_replica_score(&now, one);
+        if (score < 0 && score > -MU_SCORE_INFINITY) {
+            return mu_diagnostic_refuse(
+                tool,
+                mu_text_make(&tool->arena,
+                             "cannot promote resource \"%s\" on node \"%s\": its promotion score is "
+                             "%d, so its data might be outdated; wait for it to catch up, or run "
+                             "\"muster resource move %s %s --force\"",
+                             place->resource, place->node, score, place->resource, place->node),
+                true);
+        }
+    }
+    return MU_TOOL_OK;
+}
+
+/* Tells whether the plan starts the instance on the target node. Its promotion can follow later. */
+static bool
+is_target_starting(struct mu_forecast forecast, const struct place *place)
+{
+    forecast.is_promoted = false;
+    return place->is_promoted && !mu_forecast_is_at(&forecast, place->resource, place->node, false) &&
+           mu_forecast_is_at(&forecast, place->resource, place->node, true);
 }
 
 /* Refuses a move that leads nowhere, or back. */
@@ -280,7 +324,10 @@ judge(struct mu_cib_edit *edit, struct place *place)
     const char *why = NULL;
     int code = mu_forecast_make(tool, edit->doc, &foresee);
 
-    if (code) {
+    if (!code && !place->is_plain && (!tool->is_forced || place->is_leaving)) {
+        code = score_check(tool, &foresee, place);
+    }
+    if (code || is_target_starting(foresee, place)) {
         return code;
     }
     foresee.is_promoted = place->is_promoted;
@@ -342,6 +389,21 @@ judge(struct mu_cib_edit *edit, struct place *place)
     return MU_TOOL_OK;
 }
 
+/* Tells whether only a constraint on the promoted role can move it: in a bundle; for MariaDB, whose
+ * agent gives no score to a replica; and for a group, whose other instances would be restarted. */
+static bool
+needs_role(const struct mu_doc *cib, const char *id)
+{
+    const struct mu_doc_element *top = mu_doc_find(mu_doc_root(cib), mu_edit_promotable(cib, id));
+
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        if (mu_doc_is(one, "group") || mu_text_equal_or_null(mu_doc_get(one, "type"), "mariadb")) {
+            return true;
+        }
+    }
+    return mu_doc_is(top, "primitive");
+}
+
 static int
 change(struct mu_cib_edit *edit, void *context)
 {
@@ -356,15 +418,21 @@ change(struct mu_cib_edit *edit, void *context)
     place->is_promoted = place->kind == PLACE_MOVE &&
                          mu_edit_promotable(edit->doc, place->resource);
     place->node = place->named;
-    if (!place->node && place->kind == PLACE_MOVE && tool->is_forced &&
-        (place->is_leaving || place->is_promoted || !is_live)) {
+    if (place->is_leaving || (!place->node && place->kind == PLACE_MOVE && tool->is_forced &&
+                              (place->is_promoted || !is_live))) {
+        code = source_ban(edit, place);
+    }
+    if (!code && !place->node && place->from) {
         return leave(edit, place);
     }
-    if (!place->node && place->kind != PLACE_CLEAR) {
+    if (!code && !place->node && place->kind != PLACE_CLEAR) {
         code = place->kind == PLACE_BAN ? source_find(edit, place, &place->node)
                                         : find_node(edit, place);
-    } else if (place->is_leaving) {
-        code = source_ban(edit, place);
+    }
+    /* A lasting constraint on the role would promote the node when it returns with old data. */
+    if (place->is_promoted && (place->is_leaving || mu_muster_is_crm(tool))) {
+        place->is_plain = !needs_role(edit->doc, place->resource);
+        place->is_once = !place->is_plain && place->is_followed && is_live;
     }
     if (!code && place->is_once) {
         old = mu_doc_copy(edit->doc);
@@ -420,13 +488,34 @@ is_promoted_there(const json_t *status, const struct place *place)
     return false;
 }
 
+/* Whether every primitive of the resource has started on the node. */
+static bool
+is_all_there(const json_t *status, const struct place *place)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
+
+        if (mu_field_is(one, "kind", "primitive") && mu_live_is_below(status, one, place->resource) &&
+            (!mu_text_equal_or_null(node, place->node) || !mu_field_is(one, "state", "started") ||
+             mu_field_text(one, "pending"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool
 is_over(const json_t *status, void *context)
 {
     const struct place *place = context;
 
     if (!place->is_once) {
-        return mu_field_is_true(json_object_get(status, "cluster"), "idle");
+        return mu_field_is_true(json_object_get(status, "cluster"), "idle") ||
+               (place->is_promoted ? is_promoted_there(status, place) : is_all_there(status, place));
     }
     return (place->is_promoted && is_promoted_there(status, place)) ||
            !mu_live_is_intended(status, "move", place->resource);

@@ -512,9 +512,25 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
     return is_awaited ? await_fencing(tool, argv[0], action, before) : MU_TOOL_OK;
 }
 
+/* Tells whether the daemon of the cluster node 'name' is running. */
+static bool
+is_active(const struct mu_tool *tool, const char *name)
+{
+    json_t *status = tool->file ? NULL : mu_client_try_status();
+    const json_t *node = mu_live_node(status, name);
+    bool is_online = mu_field_is_true(node, "online") && !mu_field_is_true(node, "unclean") &&
+                     !mu_status_fold_is_remote(node);
+
+    json_decref(status);
+    return is_online;
+}
+
 int
 mu_muster_node_clearstate(struct mu_tool *tool, int argc, char **argv)
 {
+    if (mu_muster_is_crm(tool) && is_active(tool, argv[0])) {
+        return mu_request_send(tool, "cleanup", (const char *[]){"node", argv[0], NULL});
+    }
     if (!tool->is_forced && !tool->is_yes && !tool->is_dry_run &&
         isatty(STDIN_FILENO) &&
         !mu_tool_ask(tool,
@@ -538,8 +554,18 @@ mu_muster_node_delete(struct mu_tool *tool, int argc, char **argv)
     struct node_change change = {.kind = CHANGE_DELETE,
                                  .nodes = (const char *const *)(uintptr_t)argv,
                                  .nodes_count = 1};
+    int code = MU_TOOL_OK;
 
-    return mu_cib_edit_run(tool, change_nodes, &change);
+    if (!tool->is_forced && is_active(tool, argv[0])) {
+        code = mu_diagnostic_refuse(
+            tool,
+            mu_text_make(&tool->arena,
+                         "cannot delete node \"%s\": it is online, and would only lose its "
+                         "attributes and constraints; run \"muster cluster remove %s\", or use --force",
+                         argv[0], argv[0]),
+            true);
+    }
+    return code ? code : mu_cib_edit_run(tool, change_nodes, &change);
 }
 
 static int

@@ -2,12 +2,15 @@
 /* Resource: what people do with resources. */
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/vec.h"
 #include "crm/edit.h"
 #include "model/failcount.h"
+#include "model/names.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
 #include "tools/common/error.h"
@@ -74,6 +77,55 @@ may_remove(void *context, const char *id, const char *name)
     return false;
 }
 
+/* ACL roles can permit changes of a primitive, but not of its clone. */
+static bool
+may_change(const struct mu_tool *tool, const char *id)
+{
+    json_t *answer = tool->file ? NULL : mu_client_try("permissions");
+    bool is_allowed = !answer || mu_field_is_true(answer, "resource");
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(answer, "resource"), i, one)
+    {
+        is_allowed |= mu_text_equal_or_null(json_string_value(one), id);
+    }
+    json_decref(answer);
+    return is_allowed;
+}
+
+static int
+attribute_change(struct mu_cib_edit *edit, const char *id, const struct mu_edit_value *value,
+                 struct mu_report *report)
+{
+    const struct mu_doc_element *object = mu_doc_find(mu_doc_root(edit->doc), id);
+    const struct mu_doc_element *child = mu_doc_is(object, "clone") || mu_doc_is(object, "master")
+                                             ? mu_doc_first_named(object, "primitive")
+                                             : NULL;
+    const char *holder = mu_edit_meta_holder(edit->doc, id, value->name);
+
+    if (value->set == MU_EDIT_META &&
+        (child || strcmp(holder, id) == 0 || may_change(edit->tool, holder))) {
+        return mu_edit_resource_meta(edit->doc, id, value, report);
+    }
+    /* A clone has no utilization of its own. */
+    if (value->set == MU_EDIT_UTILIZATION && child) {
+        id = mu_arena_strdup(&edit->tool->arena, mu_doc_get(child, "id"));
+    }
+    return mu_edit_resource(edit->doc, id, value, report);
+}
+
+/* Tells whether 'role' would promote or demote a resource that has no such roles. */
+static bool
+lacks_role(const struct mu_doc *cib, const char *id, const char *role)
+{
+    const struct mu_doc_element *object = mu_doc_find(mu_doc_root(cib), id);
+
+    return !mu_names_is_among(role, "Started Stopped") && object &&
+           mu_names_is_among(mu_doc_name(object), "primitive group clone") &&
+           !mu_edit_promotable(cib, id);
+}
+
 static int
 change_one(struct mu_cib_edit *edit, const struct resource_change *change,
            const char *id, struct mu_report *report)
@@ -84,12 +136,23 @@ change_one(struct mu_cib_edit *edit, const struct resource_change *change,
         .name = change->kind == CHANGE_MANAGED ? "is-managed" : "maintenance",
         .value = change->is_on ? "true" : "false",
         .may_remove =
-            edit->tool->is_forced || strcmp(edit->tool->program, "crm") == 0 ? may_remove : NULL,
+            edit->tool->is_forced || mu_muster_is_crm(edit->tool) ? may_remove : NULL,
         .context = edit->tool};
 
     if (change->kind == CHANGE_ATTRIBUTE) {
-        return change->set == MU_EDIT_META ? mu_edit_resource_meta(edit->doc, id, &value, report)
-                                           : mu_edit_resource(edit->doc, id, &value, report);
+        return attribute_change(edit, id, &value, report);
+    }
+    if (is_role && lacks_role(edit->doc, id, change->role)) {
+        const char *old = mu_edit_get(edit->doc, mu_edit_meta_holder(edit->doc, id, "target-role"),
+                                      MU_EDIT_META, "target-role");
+
+        if (mu_muster_is_crm(edit->tool) ||
+            (old && mu_text_casecmp(old, "Stopped") == 0 && strcmp(change->role, "Promoted") != 0)) {
+            return mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
+                                   "resource \"%.80s\" is not promotable; use \"resource start\" or "
+                                   "\"resource stop\"",
+                                   id);
+        }
     }
     if (is_role) {
         meta.name = "target-role";
@@ -126,10 +189,40 @@ warn_of_delay(struct mu_cib_edit *edit, const struct resource_change *change)
     return code;
 }
 
+/* Replaces each wildcard pattern that matches resources with their IDs. */
+static struct resource_change
+patterns_expand(const struct mu_cib_edit *edit, struct resource_change change)
+{
+    const struct mu_doc_element *root = mu_doc_root(edit->doc);
+    struct mu_arena *arena = &edit->tool->arena;
+    MU_VEC(const char *) ids = {0};
+
+    for (size_t i = 0; i < change.ids_count; i++) {
+        const bool is_pattern = change.kind != CHANGE_ATTRIBUTE && strpbrk(change.ids[i], "*?[");
+        const size_t before = ids.count;
+
+        for (const struct mu_doc_element *one = root; is_pattern && one; one = mu_doc_walk(one, root)) {
+            const char *id = mu_doc_get(one, "id");
+
+            if (id && mu_names_is_among(mu_doc_name(one), "primitive group clone master bundle") &&
+                fnmatch(change.ids[i], id, 0) == 0) {
+                *mu_vec_add(arena, &ids) = mu_arena_strdup(arena, id);
+            }
+        }
+        if (ids.count == before) {
+            *mu_vec_add(arena, &ids) = change.ids[i];
+        }
+    }
+    change.ids = ids.items;
+    change.ids_count = ids.count;
+    return change;
+}
+
 static int
 change_resources(struct mu_cib_edit *edit, void *context)
 {
-    const struct resource_change *change = context;
+    const struct resource_change expanded = patterns_expand(edit, *(struct resource_change *)context);
+    const struct resource_change *change = &expanded;
     struct mu_report report;
     int error = 0;
 

@@ -30,7 +30,7 @@ struct restart {
 static int
 check(struct mu_tool *tool, const char *id, bool is_running, bool would_stop)
 {
-    if (!is_running) {
+    if (!is_running && !mu_muster_is_crm(tool)) {
         return mu_tool_fail(tool,
                             "cannot restart resource \"%s\": it is not "
                             "running; run \"muster resource start %s\", or if it has failed, "
@@ -105,8 +105,13 @@ change(struct mu_cib_edit *edit, void *context)
                                             .resource = restart->ids[i],
                                             .until = restart->until};
 
-        code = mu_edit_timed(edit->doc, &timed, &report) ? MU_TOOL_FAILED
-                                                         : MU_TOOL_OK;
+        /* In crmsh, a restart ends with a start, whatever the state was before. */
+        if ((mu_muster_is_crm(edit->tool) && before.plan &&
+             !mu_forecast_place(&before, timed.resource, false) &&
+             mu_edit_target_role(edit->doc, timed.resource, "Started", &report)) ||
+            mu_edit_timed(edit->doc, &timed, &report)) {
+            code = MU_TOOL_FAILED;
+        }
     }
     mu_diagnostic_report(edit->tool, NULL, "", &report, code != 0);
     if (code) {
