@@ -48,6 +48,8 @@
  *   locks                  shows what waits for a node that has left
  *   ticket TICKET grant|revoke|standby|activate [SECONDS]
  *                          with a lease that ends after so long
+ *   await-grant            waits until the first ticket is granted, at most for a second
+ *   clock NODE SECONDS     its wall clock is set forward, or back if negative
  *   fill NODE SECONDS      its disk is full for so long
  *   stall NODE SECONDS     its disk is slow for so long
  *   tickets                shows those of this site
@@ -344,6 +346,19 @@ change_ticket(struct script *script, char **words, unsigned count)
                                state->wall_ms / 1000 + strtoll(words[3], NULL, 10));
     }
     mu_sim_client_ticket(sim, words[1], changes);
+}
+
+static void
+await_grant(struct mu_sim *sim)
+{
+    for (unsigned i = 0; i < 10000; i++) {
+        const struct mu_state *state = state_of_any(sim);
+
+        if (state && state->tickets_count > 0 && state->tickets[0].is_granted) {
+            return;
+        }
+        mu_sim_run_until(sim, sim->world.now_us + 100);
+    }
 }
 
 static void
@@ -652,6 +667,8 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "score", 4)) {
         mu_sim_client_score(sim, node_of(script, words[1]), words[2],
                             (uint32_t)strtoul(words[3], NULL, 10));
+    } else if (is_command(words, count, "clock", 3)) {
+        sim->nodes[node_of(script, words[1])].wall_skew_ms += strtoll(words[2], NULL, 10) * 1000;
     } else if (is_command(words, count, "ticket", 3)) {
         change_ticket(script, words, count);
     } else if (is_command(words, count, "fill", 3) || is_command(words, count, "stall", 3)) {
@@ -698,6 +715,8 @@ play_line(struct script *script, char *line)
         show_held(script);
     } else if (is_command(words, count, "locks", 1)) {
         show_locks(script);
+    } else if (is_command(words, count, "await-grant", 1)) {
+        await_grant(script->sim);
     } else if (is_command(words, count, "tickets", 1)) {
         show_tickets(script);
     } else if (is_command(words, count, "leases", 1)) {

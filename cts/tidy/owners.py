@@ -29,12 +29,13 @@ OWNERS: dict[str, set[str]] = {
     "load_attributes": {"load_attributes"},
     "loads": {"loads"},
     "membership": {"view", "gather"},
-    "outbox": {"outbox", "client"},
+    "outbox": {"outbox", "client", "ticket_commit"},
     "remote_loads": {"remote_loads"},
     "remote_work": {"remote_work"},
     "rename": {"rename"},
     "revocations": {"revocation"},
     "storage": {"storage"},
+    "ticket_timers": {"ticket_timers"},
 }
 PART = rf"core->({'|'.join(OWNERS)})\b"
 WRITE = re.compile(rf"(?:(?<!&)&|\+\+|--){PART}|{PART}(?:\.\w+|\[[^]]*\])*\s*(?:[-+|&]?=(?!=)|\+\+|--)")

@@ -177,6 +177,9 @@ foretell(const struct mu_request *request, int64_t wall_ms, int error)
         /* Its answer waits for the disks, and meanwhile an empty plan is installed. */
         picture->state.plan_version = picture->state.version;
         picture->state.plan_number++;
+        /* One barrier follows each change, and another precedes a grant. */
+        picture->state.jobs.decided +=
+            1U + (strcmp(request->value, "grant") == 0 || strcmp(request->value, "activate") == 0);
         picture->state.is_plan_dropped = false;
     }
     outlook = (struct outlook){bytes_of(&picture->state),

@@ -95,14 +95,18 @@ struct mu_outbox_entry *
 mu_client_enqueue(struct mu_core *core, const struct mu_request *event)
 {
     bool is_config = event->type == MU_REQUEST_CONFIG;
-    struct mu_outbox_entry *owed = mu_outbox_enqueue(
-        core, is_config ? MU_MSG_CONFIG : MU_MSG_REQUEST, MU_LANE_CONFIG,
-        is_config ? config_encode(core, event) : request_encode(core, event));
+    struct mu_span body = is_config ? config_encode(core, event) : request_encode(core, event);
+    bool is_ticket = event->type == MU_REQUEST_TICKET;
+    struct mu_outbox_entry *owed = (is_ticket ? mu_outbox_add : mu_outbox_enqueue)(
+        core, is_config ? MU_MSG_CONFIG : MU_MSG_REQUEST, MU_LANE_CONFIG, body);
 
     owed->client = event->client;
     owed->request = event->request;
     owed->is_request = true;
     owed->deadline = mu_instant_after(core->now, ANSWER_MS);
+    if (is_ticket) {
+        mu_ticket_commit_start(core, owed);
+    }
     return owed;
 }
 
@@ -254,6 +258,10 @@ mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome)
             owed->sent = mu_instant_after(core->now, AGAIN_MS);
             return;
         }
+        if (owed->ticket.stage != MU_TICKET_STAGE_NONE) {
+            mu_ticket_commit_advance(core, owed, outcome->error, outcome->text);
+            return;
+        }
         owed->is_done = true;
         if (owed->client == 0) {
             return;
@@ -300,17 +308,21 @@ mu_client_expire(struct mu_core *core)
 {
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
+        int error;
 
         if (owed->is_done || !owed->is_request ||
             (!mu_instant_is_due(owed->deadline, core->now) &&
              !mu_client_is_outdated(core, owed))) {
             continue;
         }
+        error = is_outcome_unknown(core, owed) ? -ETIMEDOUT : -EPROTO;
+        if (owed->ticket.stage != MU_TICKET_STAGE_NONE) {
+            mu_ticket_commit_advance(core, owed, error, expiry_explain(core, owed));
+            continue;
+        }
         owed->is_done = true;
         if (owed->client != 0) {
-            reply_add(core, owed->client, owed->request,
-                      is_outcome_unknown(core, owed) ? -ETIMEDOUT : -EPROTO,
-                      expiry_explain(core, owed));
+            reply_add(core, owed->client, owed->request, error, expiry_explain(core, owed));
         }
     }
 }

@@ -229,6 +229,7 @@ consider(struct mu_core *core)
     mu_client_expire(core);
     mu_outbox_resend(core, false);
     mu_client_withdraw(core);
+    mu_ticket_timers_consider(core);
     mu_force_consider(core);
     mu_fallback_consider(core);
     mu_storage_consider(core);

@@ -28,6 +28,7 @@
 #include "node/remote_work.h"
 #include "node/revocation.h"
 #include "node/storage.h"
+#include "node/ticket_timers.h"
 #include "replica/apply.h"
 #include "replica/state.h"
 
@@ -86,6 +87,7 @@ struct mu_core {
     struct mu_core_load_attributes load_attributes;
     struct mu_core_remote_loads remote_loads;
     struct mu_core_remote_work remote_work;
+    struct mu_core_ticket_timers ticket_timers;
 };
 
 /* core.c: effects and the story. */

@@ -340,8 +340,7 @@ owed_send(struct mu_core *core, struct mu_outbox_entry *owed)
 }
 
 struct mu_outbox_entry *
-mu_outbox_enqueue(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
-                  struct mu_span body)
+mu_outbox_add(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane, struct mu_span body)
 {
     struct mu_outbox_entry *owed;
 
@@ -353,6 +352,15 @@ mu_outbox_enqueue(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane
         mu_arena_copy(&core->outbox.arena, body.data, body.size), body.size};
     owed->deadline = MU_INSTANT_NEVER;
     owed->sent = core->now;
+    return owed;
+}
+
+struct mu_outbox_entry *
+mu_outbox_enqueue(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
+                  struct mu_span body)
+{
+    struct mu_outbox_entry *owed = mu_outbox_add(core, type, lane, body);
+
     if (core->phase == MU_CORE_ACTIVE) {
         owed_send(core, owed);
     }

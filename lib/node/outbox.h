@@ -11,6 +11,7 @@
 
 #include "base/vec.h"
 #include "node/core.h"
+#include "node/ticket_commit.h"
 #include "replica/apply.h"
 #include "wire/msg.h"
 
@@ -64,6 +65,7 @@ struct mu_outbox_entry {
     bool is_done;
     struct mu_instant sent; /* Or delivered. */
     struct mu_instant deadline; /* When the client is told; or NEVER. */
+    struct mu_ticket_commit ticket;
 };
 
 /* Messages sent and received. */
@@ -102,6 +104,9 @@ void mu_outbox_replay(struct mu_core *core, size_t door);
 struct mu_outbox_entry *mu_outbox_enqueue(struct mu_core *core,
                                           enum mu_msg_type type, enum mu_lane lane,
                                           struct mu_span body);
+/* Like mu_outbox_enqueue(), but leaves the sending to mu_outbox_resend(). */
+struct mu_outbox_entry *mu_outbox_add(struct mu_core *core, enum mu_msg_type type,
+                                      enum mu_lane lane, struct mu_span body);
 /* Sends again what is owed: all of it after a view, or what is overdue. */
 void mu_outbox_resend(struct mu_core *core, bool is_all);
 /* Forgets results that are owed: the state that asked for them is gone. */

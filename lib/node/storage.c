@@ -389,7 +389,8 @@ mu_storage_load(struct mu_core *core, bool is_forced)
     }
     if (!mu_body_decode(&core->state_arena, bytes, record_visit, &record) ||
         !mu_revision_is_sound(&record.revisions, record.index) ||
-        mu_state_set_config(state, record.xml, NULL) < 0) {
+        /* The barrier of a ticket change can precede the first configuration. */
+        (record.index > 0 && mu_state_set_config(state, record.xml, NULL) < 0)) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_CONFIG,
                       "the stored configuration is no longer valid; starting "
                       "without a configuration");
@@ -578,7 +579,7 @@ kept_encode(struct mu_core *core)
     kept->ring = core->membership.ring;
     kept->down_count = down_list(&state, kept->down_ids);
     if (kept->down_count > 0 || kept->remotes.is_present ||
-        (tickets > 0 && mu_state_level(&state) >= MU_FEATURE_TICKET_COMMIT)) {
+        (tickets > 0 && mu_state_level(&state) >= MU_FEATURE_KEPT_DOWN)) {
         kept->boot_id = core->boot_id;
     }
     return mu_body_encode(&core->scratch, kept_visit, kept);
@@ -664,7 +665,7 @@ mu_storage_encode_tickets(struct mu_core *core, struct mu_arena *arena)
     return mu_body_encode(arena, kept_visit, kept);
 }
 
-/* A record or a step can make this disk the newest, so the tickets go first; see ticket.h.
+/* A record or a step can make this disk the newest, so the tickets go first; see ticket_commit.h.
  * Returns whether they are stored. A damaged disk must not look sound before it has a record. */
 static bool
 tickets_consider(struct mu_core *core)
@@ -672,7 +673,6 @@ tickets_consider(struct mu_core *core)
     bool is_current = core->storage.promised_epoch == core->state.epoch;
 
     if (mu_digest_is_equal(core->storage.tickets, tickets_digest(&core->state, &core->scratch)) ||
-        mu_state_level(&core->state) < MU_FEATURE_TICKET_COMMIT ||
         (core->is_damaged && !is_current)) {
         return true;
     }

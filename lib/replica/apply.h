@@ -123,8 +123,6 @@ int mu_apply_may_change(const struct mu_state *state, const char *what,
  * is in it that it cannot be. */
 void mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body);
 void mu_apply_jobs_propose(struct mu_apply *apply);
-/* Queues the write barrier of a ticket change (ticket.h), and answers 'request' with its result. */
-void mu_apply_jobs_barrier(struct mu_apply *apply, uint64_t request);
 void mu_apply_jobs_commit(struct mu_apply *apply,
                           const struct mu_state_proposal *proposal);
 void mu_apply_jobs_reject(struct mu_apply *apply,

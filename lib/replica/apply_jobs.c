@@ -71,18 +71,25 @@ is_alive(const struct mu_state *state, const struct mu_job_entry *entry)
            mu_job_life(node->boot_id) == entry->life;
 }
 
+/* The expiry of no job changes nothing; see node/ticket_commit.h. */
+static bool
+is_barrier(const struct mu_job_entry *entry)
+{
+    return entry->type == MU_JOB_ENTRY_EXPIRE && entry->id == 0;
+}
+
 /* Whether an entry is worth storing. A client hears why not. */
 static int
 entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t size_waiting,
             struct mu_errbuf *err)
 {
     const struct mu_state *state = apply->state;
-    int r = mu_apply_may_change(state, "the job table", err);
+    int r = mu_apply_may_change(state, is_barrier(entry) ? "the stored tickets" : "the job table", err);
 
     if (r < 0) {
         return r;
     }
-    if (!state->config) {
+    if (!state->config && !(is_barrier(entry) && mu_ticket_has_barrier(state))) {
         mu_errbuf_set(err, "the cluster has no configuration yet; create one "
                            "with \"muster configure\"");
         return -EPROTO;
@@ -232,24 +239,6 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
     mu_apply_jobs_propose(apply);
 }
 
-/* The expiry of no job changes nothing, and every release can read it from disk. */
-void
-mu_apply_jobs_barrier(struct mu_apply *apply, uint64_t request)
-{
-    if (!is_waiting(apply->state, apply->sender_incarnation, request)) {
-        entry_add(apply, &(struct mu_job_entry){.type = MU_JOB_ENTRY_EXPIRE,
-                                                .incarnation = apply->sender_incarnation,
-                                                .request = request});
-    }
-    mu_apply_jobs_propose(apply);
-}
-
-static bool
-is_barrier(const struct mu_job_entry *entry)
-{
-    return entry->type == MU_JOB_ENTRY_EXPIRE && entry->id == 0;
-}
-
 void
 mu_apply_jobs_propose(struct mu_apply *apply)
 {
@@ -387,7 +376,6 @@ void
 mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *proposal)
 {
     struct mu_state *state = apply->state;
-    const struct mu_job_answer stored = {.text = "done"};
     struct mu_job_finishes finishes = {0};
     struct batch batch = {0};
     struct mu_outcome *applied;
@@ -404,7 +392,7 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
         struct mu_job_answer answer = mu_job_table_apply(
             &state->jobs, state->arena, apply->scratch, batch.epoch, entry);
 
-        entry_answer(apply, entry, is_barrier(entry) ? &stored : &answer);
+        entry_answer(apply, entry, &answer);
         mu_job_finishes_join(&finishes, answer.finished);
     }
     applied = mu_apply_add(apply, MU_OUTCOME_JOBS_APPLIED);
@@ -425,8 +413,7 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
                              "job update rejected: too few nodes could store "
                              "it: %s",
                              proposal->refusal)};
-    const struct mu_job_answer unstored = {
-        .error = -ENOSPC, .text = mu_ticket_describe_unstored(apply->scratch, proposal->refusal)};
+    const struct mu_job_answer unstored = {.error = -ENOSPC, .text = proposal->refusal};
     struct batch batch = {0};
 
     proposed_drop(apply->state);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What clients ask of the status: cleanup, attributes, fencing by hand,
- * tickets. Each is answered once, at the position where it was applied;
- * a ticket change when it is stored. */
+ * tickets. Each is answered once, at the position where it was applied. */
 
 #include <errno.h>
 #include <string.h>
@@ -691,10 +690,6 @@ mu_apply_request(struct mu_apply *apply, const struct mu_body_request *body)
         if (r == 0 && changes_state(body->type)) {
             mu_state_add_request(state, apply->sender_incarnation, body->request);
         }
-    }
-    if (r == 0 && body->type == MU_REQUEST_TICKET) {
-        mu_ticket_commit(apply, body->request);
-        return;
     }
     mu_apply_answer(apply, body->request, r, err.text);
 }

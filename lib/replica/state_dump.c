@@ -118,15 +118,8 @@ mu_state_dump_change(struct mu_state *state,
         proposals_store(&apply);
     } else {
         mu_apply_request(&apply, &body);
-        if (request->type == MU_REQUEST_TICKET) {
-            proposals_store(&apply);
-        }
     }
     answer = answer_find(&apply);
-    if (!answer && request->type == MU_REQUEST_TICKET) {
-        *ret_text = "done"; /* A barrier without a request number has no answer. */
-        return 0;
-    }
     mu_assert(answer); /* Every request has one. */
     *ret_text = answer->text;
     return answer->error;

@@ -10,6 +10,8 @@
 
 /* The tickets' share of the disk space that is reserved beside a promise. */
 static const size_t TICKETS_SIZE_MAX = 16 << 10;
+/* A later time means never, and could overflow in milliseconds. */
+static const int64_t EXPIRY_S_MAX = INT64_MAX / 2000;
 
 static struct mu_status_ticket *
 ticket_find(const struct mu_state *state, const char *id)
@@ -66,14 +68,19 @@ mu_ticket_expiry_s(const struct mu_status_ticket *ticket)
 }
 
 bool
-mu_ticket_has_expired(const struct mu_status_ticket *ticket, int64_t wall_ms)
+mu_ticket_has_lease(const struct mu_status_ticket *ticket)
 {
     int64_t expiry_s = mu_ticket_expiry_s(ticket);
 
     /* A manual ticket of booth has no lease: its "expires" is a time before the grant, which can
      * be rounded up. */
-    return ticket->is_granted && expiry_s <= wall_ms / 1000 &&
-           expiry_s > ticket->last_granted_s + 1;
+    return ticket->is_granted && expiry_s <= EXPIRY_S_MAX && expiry_s > ticket->last_granted_s + 1;
+}
+
+bool
+mu_ticket_has_expired(const struct mu_status_ticket *ticket, int64_t wall_ms)
+{
+    return mu_ticket_has_lease(ticket) && mu_ticket_expiry_s(ticket) <= wall_ms / 1000;
 }
 
 void
@@ -88,9 +95,7 @@ mu_ticket_expire(struct mu_apply *apply, int64_t wall_ms)
             mu_state_level(state) < MU_FEATURE_TICKET_COMMIT) {
             continue;
         }
-        mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
-                       "ticket \"%s\" is revoked: its lease has expired; check that boothd is "
-                       "running at this site",
+        mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL, MU_TICKET_EXPIRED_FORMAT,
                        ticket->id);
         mu_status_get_ticket(state->arena, &state->tickets, &state->tickets_count, ticket->id)
             ->is_granted = false;
@@ -98,10 +103,10 @@ mu_ticket_expire(struct mu_apply *apply, int64_t wall_ms)
     }
 }
 
-static bool
-needs_barrier(const struct mu_state *state)
+bool
+mu_ticket_has_barrier(const struct mu_state *state)
 {
-    return state->config && mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT;
+    return state->config || mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT;
 }
 
 static bool
@@ -119,7 +124,8 @@ change_check(const struct mu_state *state, const struct mu_status_ticket *former
     size_t size = mu_ticket_size(wanted);
     bool is_growing = !former || size > mu_ticket_size(former);
 
-    if (!needs_barrier(state) || (is_usable(former) && !is_usable(wanted))) {
+    if (mu_state_level(state) < MU_FEATURE_TICKET_COMMIT ||
+        (is_usable(former) && !is_usable(wanted))) {
         return 0;
     }
     for (uint32_t i = 0; i < state->tickets_count; i++) {
@@ -144,8 +150,8 @@ ticket_edit(struct mu_apply *apply, const struct mu_body_request *body,
     const char *changes = body->value;
 
     if (mu_state_level(apply->state) >= MU_FEATURE_TICKET_COMMIT) {
-        /* A grant that was delayed beyond its lease must not look like a manual one. */
-        wall_ms = body->wall_ms < wall_ms ? body->wall_ms : wall_ms;
+        /* Only the clock from which booth has computed "expires" gives the length of the lease. */
+        wall_ms = body->wall_ms;
         /* An administrator takes over from booth. */
         if (strcmp(changes, "grant") == 0 && mu_ticket_expiry_s(ticket) <= wall_ms / 1000) {
             changes = "grant\n-expires";
@@ -187,31 +193,20 @@ mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body, stru
 }
 
 const char *
-mu_ticket_describe_unstored(struct mu_arena *arena, const char *cause)
+mu_ticket_find_undo(const struct mu_state *state, const struct mu_body_request *body,
+                    struct mu_arena *arena)
 {
-    return mu_text_make(arena,
-                        "the ticket change is in effect, but might be undone, because too few "
-                        "nodes could store it: %s; repeat the command until it succeeds before "
-                        "you grant the ticket at another site",
-                        cause);
-}
-
-void
-mu_ticket_commit(struct mu_apply *apply, uint64_t request)
-{
+    const struct mu_status_ticket *found = ticket_find(state, body->name);
+    const struct mu_status_ticket former =
+        found ? *found : (struct mu_status_ticket){.id = body->name};
+    struct mu_status_ticket wanted = former;
     struct mu_errbuf err;
-    int r;
 
-    if (!needs_barrier(apply->state)) {
-        mu_apply_answer(apply, request, 0, "done");
-        return;
+    if (mu_ticket_edit(arena, &wanted, body->value, body->wall_ms, &err) < 0) {
+        return NULL;
     }
-    r = mu_apply_may_change(apply->state, "the ticket", &err);
-    if (r < 0) {
-        mu_apply_answer(
-            apply, request, r,
-            mu_ticket_describe_unstored(apply->scratch, "no majority of the nodes is available"));
-        return;
+    if (wanted.is_granted && !former.is_granted) {
+        return "revoke";
     }
-    mu_apply_jobs_barrier(apply, request);
+    return is_usable(&wanted) && !is_usable(&former) ? "standby" : NULL;
 }

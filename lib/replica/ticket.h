@@ -2,27 +2,28 @@
 #ifndef MU_REPLICA_TICKET_H
 #define MU_REPLICA_TICKET_H
 
-/* Ticket: applies changes of tickets, commits them, and revokes a ticket at the end of its lease.
+/* Ticket: applies changes of tickets, and revokes a ticket at the end of its lease.
  *
- * A change takes effect at once, so that a slow disk delays neither a revocation nor a renewal.
- * It is then committed by a write barrier: an empty entry in the sequence of configurations and
- * job batches. A node stores its tickets before anything of that sequence (node/storage.c), and a
- * cold start uses the disk that is furthest in it.
- *
- * Invariant: a change is acknowledged only when its barrier is committed. Before the first
- * configuration nothing depends on a ticket, and that configuration is the barrier. */
+ * The sender of a change commits it; see node/ticket_commit.h. */
 
 #include "replica/apply.h"
+
+#define MU_TICKET_EXPIRED_FORMAT                                                                   \
+    "ticket \"%s\" is revoked: its lease has expired; check that boothd is running at this site"
 
 /* Changes a ticket. After an error the state is unchanged. */
 MU_NODISCARD int mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body,
                                  struct mu_errbuf *err);
 
-/* Answers the applied 'request' when the tickets are stored, or cannot be. */
-void mu_ticket_commit(struct mu_apply *apply, uint64_t request);
+/* Returns the change that would withdraw 'body' if that grants or activates a ticket, or null. */
+const char *mu_ticket_find_undo(const struct mu_state *state, const struct mu_body_request *body,
+                                struct mu_arena *arena);
 
-/* Returns the error message for a change whose barrier has failed because of 'cause'. */
-const char *mu_ticket_describe_unstored(struct mu_arena *arena, const char *cause);
+/* Returns whether the members accept a write barrier. Releases before 0.4 need a configuration. */
+bool mu_ticket_has_barrier(const struct mu_state *state);
+
+/* Returns whether 'ticket' is granted with a lease. */
+bool mu_ticket_has_lease(const struct mu_status_ticket *ticket);
 
 /* Revokes the tickets whose lease has ended at 'wall_ms'. */
 void mu_ticket_expire(struct mu_apply *apply, int64_t wall_ms);

@@ -339,8 +339,12 @@ state_delete(struct call *call)
     struct mu_doc_element *state = state_find(call, call->ticket);
     int code = call->is_forced ? MU_PCMK_OK : ticket_require(call);
 
-    if (code || !state) {
+    if (code) {
         return code;
+    }
+    if (!state) {
+        /* An earlier cleanup might have failed before it was stored. */
+        return call->tool->file ? MU_PCMK_OK : commit(call, "forget", "clean up");
     }
     if (!call->is_forced && is_true(mu_doc_get(state, "granted"))) {
         force_ask(call, false);

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_TICKET_TIMERS_H
+#define MU_NODE_TICKET_TIMERS_H
+
+/* Ticket timers: measures each ticket's lease on the monotonic clock, and requests its revocation.
+ *
+ * The replicas end a lease by the wall clock (replica/ticket.h). That fails if the clock is set
+ * back, or if a member runs a release before 0.4. Each TICK checks the timers.
+ *
+ * Invariant: a node whose state might lack a renewal revokes nothing. */
+
+#include "base/vec.h"
+#include "node/core.h"
+
+struct mu_ticket_timer {
+    struct mu_digest name; /* Digest of the ticket's id. */
+    int64_t granted_s;
+    int64_t expiry_s;
+    struct mu_instant due;
+    bool is_current; /* The state still has this lease. */
+};
+
+struct mu_core_ticket_timers {
+    MU_VEC(struct mu_ticket_timer) all; /* On the boot arena. */
+};
+
+/* Called after every event. */
+void mu_ticket_timers_consider(struct mu_core *core);
+
+#endif /* MU_NODE_TICKET_TIMERS_H */
