@@ -317,7 +317,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         break;
     case MU_EFFECT_RESET:
         mu_watchdog_feed(&driver->watchdog, false);
-        mu_watchdog_reset();
+        mu_watchdog_reset(effect->is_power_off);
         break;
     case MU_EFFECT_EXIT:
         mu_driver_exit(driver, effect->exit_code);

@@ -319,6 +319,21 @@ START_TEST(a_deadly_message_of_a_user_is_obeyed_at_once)
 }
 END_TEST
 
+/* The watchdog would win at the end of the lease, and an empty node has none running. */
+START_TEST(the_pill_off_of_a_guard_powers_the_node_off)
+{
+    arm();
+    order.work = _i ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
+    order_send();
+    disks[0].pill = MU_GUARD_PILL_OFF;
+    disks[0].is_from_guard = true;
+    pass(MU_GUARD_PERIOD_MS);
+    pass(_i ? outside.memory->deadline_ms - outside.now_ms - 200 : 5000);
+    ck_assert(outside.is_reset);
+    ck_assert_int_eq(outside.action, MU_GUARD_OFF);
+}
+END_TEST
+
 START_TEST(the_messages_test_and_exit_reset_nothing)
 {
     arm();
@@ -491,6 +506,7 @@ main(void)
     tcase_add_loop_test(tcase, a_new_node_does_not_inherit_the_binding_of_a_removed_one, 0, 3);
     tcase_add_test(tcase, a_damaged_record_binds_until_it_is_replaced);
     tcase_add_loop_test(tcase, a_deadly_message_of_a_user_is_obeyed_at_once, 0, 3);
+    tcase_add_loop_test(tcase, the_pill_off_of_a_guard_powers_the_node_off, 0, 2);
     tcase_add_loop_test(tcase, the_messages_test_and_exit_reset_nothing, 0, 2);
     tcase_add_loop_test(tcase, a_pill_for_an_earlier_boot_is_cleared_unless_the_start_must_be_clean,
                         0, 2);

@@ -366,7 +366,8 @@ step(struct mu_sim *sim, uint32_t node, struct mu_guard_event event)
             mu_sim_story_mix(&sim->story, (uint64_t)effect->type << 16 | node);
             if (effect->type == MU_GUARD_EFFECT_RESET) {
                 mu_sim_story_tell(sim, node, "  guard: %s", effect->reset.cause);
-                machine_reset(sim, node, "its guard");
+                machine_reset(sim, node,
+                              effect->reset.action == MU_GUARD_OFF ? "its guard (off)" : "its guard");
                 return;
             }
             if (effect->type == MU_GUARD_EFFECT_EXIT) {

@@ -638,7 +638,9 @@ step(struct mu_sim *sim, uint32_t node, const struct mu_event *given)
         }
         self->effects_left -= self->effects_left > 0;
         if (effects.items[i].type == MU_EFFECT_RESET) {
-            mu_sim_story_tell(sim, node, "resets itself");
+            mu_sim_story_tell(sim, node, "%s",
+                              effects.items[i].is_power_off ? "is reset by musterd (off)"
+                                                            : "resets itself");
             mu_sim_node_power_off(sim, node);
             mu_sim_node_power_on(sim, node);
             return;

@@ -108,7 +108,7 @@ static const struct {
     {ON "self-fencing-witness=none" THIRD, false, NULL},
     {ON "self-fencing-witness=none", false, "without a third voter"},
     {ON, false, "without a third voter"},
-    {ON "fencing-action=off" THIRD, false, "SBD_TIMEOUT_ACTION"},
+    {ON "fencing-action=off" THIRD, false, "powers itself off"},
     {ON "fencing-enabled=false", false, "self-fencing has no effect while fencing is disabled"},
     {"property self-fencing-witness=192.0.2.9", false, "witness has no effect while self-fencing"},
     {"property self-fencing-outage=5s", false, "outage has no effect while self-fencing"},

@@ -94,17 +94,18 @@ mu_watchdog_feed(struct mu_watchdog *watchdog, bool is_fed)
 }
 
 void
-mu_watchdog_reset(void)
+mu_watchdog_reset(bool is_power_off)
 {
     int fd = mu_machine_open_sysrq();
+    bool is_started;
 
     /* What is not on disk yet stays away from it: others may write there. reboot(2) stops the
      * watchdog and can block in a driver, so it comes second. */
-    (void)mu_machine_sysrq(fd, 'b');
+    is_started = mu_machine_sysrq(fd, is_power_off ? 'o' : 'b');
     if (fd >= 0) {
         (void)close(fd);
     }
-    if (reboot(RB_AUTOBOOT) < 0) {
+    if (!is_started && reboot(is_power_off ? RB_POWER_OFF : RB_AUTOBOOT) < 0) {
         mu_log(MU_TRACE_ERROR, "cannot reset this machine: %s",
                strerror(errno));
     }

@@ -40,9 +40,9 @@ bool mu_watchdog_is_released(const struct mu_watchdog *watchdog);
 /* Feeds it from now on, or starves it. */
 void mu_watchdog_feed(struct mu_watchdog *watchdog, bool is_fed);
 
-/* Resets this machine now, without waiting for a device; in a container, the
+/* Resets or powers off this machine now, without waiting for a device; in a container, the
  * container. Returns only when that is not permitted. */
-void mu_watchdog_reset(void);
+void mu_watchdog_reset(bool is_power_off);
 
 /* Disarms a device that is fed and closes it; a starved one stays armed. */
 void mu_watchdog_release(struct mu_watchdog *watchdog);

@@ -278,8 +278,9 @@ mu_lease_check_cluster(const struct mu_config *config, int64_t now_ms, struct mu
     topology_check(config, now_ms, report);
     if (strcmp(options.fencing_action, "off") == 0 && policy.disk_device == MU_CONFIG_NONE) {
         mu_report_warning(report, NULL, NULL,
-                          "fencing-action=off does not apply to self-fencing without a shared "
-                          "disk: a node whose lease expires reboots; set "
-                          "SBD_TIMEOUT_ACTION=off in /etc/default/sbd on each node");
+                          "with fencing-action=off and no shared disk, a member whose lease "
+                          "expires powers itself off, so a network outage can power off all "
+                          "members, while a hung or remote node is only reset; set "
+                          "fencing-action=reboot if nodes are to return by themselves");
     }
 }

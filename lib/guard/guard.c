@@ -337,7 +337,7 @@ mu_guard_deadline(const struct mu_guard *guard)
     const struct mu_guard_store *store = &guard->store;
     const int64_t times_ms[] = {
         mu_guard_holder_due_ms(guard), mu_guard_watchdog_due_ms(guard),
-        guard->memory.deadline_ms != 0 ? guard->memory.deadline_ms : INT64_MAX,
+        guard->memory.deadline_ms != 0 ? mu_guard_holder_end_ms(guard) : INT64_MAX,
         store->writing == 0 && store->stored != store->version ? store->retry_ms : INT64_MAX,
         guard->leave_ms != 0 ? guard->now_ms + MU_GUARD_RETRY_MS : INT64_MAX};
     struct mu_instant due = MU_INSTANT_NEVER;

@@ -289,6 +289,8 @@ void mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet 
                            const struct mu_guard_address *from);
 /* Acts on a deadline that has passed. Comes before anything that could extend it. */
 void mu_guard_holder_check(struct mu_guard *guard);
+/* Returns when that check ends the current lease. */
+int64_t mu_guard_holder_end_ms(const struct mu_guard *guard);
 void mu_guard_holder_extend(struct mu_guard *guard);
 void mu_guard_holder_take_work(struct mu_guard *guard);
 /* Sends the next round if it is due. */

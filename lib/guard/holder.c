@@ -10,6 +10,7 @@
 #include "guard/guard_private.h"
 
 static const int64_t HURRY_MS = 1000;
+static const int64_t ACTION_LEAD_MS = 250;
 /* Without a grant for so long, the cause is stored for the next boot. */
 static const int64_t DANGER_MS = MU_GUARD_PERIOD_MS + 300;
 
@@ -108,11 +109,30 @@ lease_end(struct mu_guard *guard, const char *cause)
                    cause);
 }
 
+/* The watchdog fires as the lease ends, and can only reset. Any other action has to precede it. */
+int64_t
+mu_guard_holder_end_ms(const struct mu_guard *guard)
+{
+    const struct mu_guard_memory *memory = &guard->memory;
+    bool is_early = memory->is_holding && memory->deadline_ms != INT64_MAX &&
+                    action_choose(guard) != MU_GUARD_REBOOT;
+
+    return memory->deadline_ms - (is_early ? ACTION_LEAD_MS : 0);
+}
+
 void
 mu_guard_holder_check(struct mu_guard *guard)
 {
-    if (guard->memory.deadline_ms != 0 && !mu_guard_has_lease(guard)) {
+    if (guard->memory.deadline_ms != 0 && guard->now_ms >= mu_guard_holder_end_ms(guard)) {
         lease_end(guard, danger_describe(guard));
+    }
+    /* A node that runs nothing needs no reset, but "off" also means that it does not return. */
+    for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
+        if (guard->disks[i].pill == MU_GUARD_PILL_OFF && !guard->disks[i].is_pill_stale &&
+            guard->memory.has_lapsed && guard->memory.deadline_ms == 0) {
+            mu_guard_reset(guard, MU_GUARD_OFF, "it received the poison pill \"off\"");
+            return;
+        }
     }
 }
 

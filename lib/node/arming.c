@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "node/core_private.h"
+#include "replica/fence_request.h"
 #include "node/work.h"
 
 static const size_t ARENA_SIZE_MAX = 16 << 20;
@@ -104,13 +105,12 @@ terms_update(struct mu_core *core, const struct mu_lease_policy *policy)
     (void)mu_text_format(arming->policy.fault, sizeof(arming->policy.fault), "%s",
                          fault ? fault : "");
     arming->policy.least_ms = mu_site_least_ms(site, policy);
-    if (mu_guard_terms_equal(terms, &order->terms) && order->action == site->action &&
+    if (mu_guard_terms_equal(terms, &order->terms) &&
         order->is_outage_default == is_outage_default &&
         order->is_start_clean == site->is_start_clean) {
         return;
     }
     mu_guard_copy_terms(&order->terms, terms);
-    order->action = site->action;
     order->is_outage_default = is_outage_default;
     order->is_start_clean = site->is_start_clean;
     arming->is_order_changed = true;
@@ -383,6 +383,28 @@ work_update(struct mu_core *core)
     }
 }
 
+/* A node that is cut off learns the action of its fencing only from a disk. Without one, it has to
+ * assume fencing-action. SBD_TIMEOUT_ACTION=off or crashdump takes precedence. */
+static enum mu_guard_action
+action_choose(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    bool is_off;
+
+    if (core->arming.site->action != MU_GUARD_REBOOT || !state->config) {
+        return core->arming.site->action;
+    }
+    if (mu_state_find_fence(state, core->node_id) &&
+        mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST) {
+        is_off = mu_fence_request_is_off_pending(state, mu_state_find_node(state, core->node_id));
+    } else {
+        is_off = !core->arming.policy.has_disk_device &&
+                 strcmp(state->config->options.fencing_action, "off") == 0 &&
+                 core->feature_level >= MU_FEATURE_FENCE_REQUEST;
+    }
+    return is_off ? MU_GUARD_OFF : MU_GUARD_REBOOT;
+}
+
 /* To be disarmed is always safe, so a node that leaves its resources needs no quorum for it. */
 static void
 order_update(struct mu_core *core)
@@ -394,10 +416,13 @@ order_update(struct mu_core *core)
     bool is_wanted = has_policy && arming->policy.is_covered && order->terms.voters_count > 0 &&
                      !mu_arming_find_exemption(core);
     bool is_droppable = has_policy && may_drop(core);
+    enum mu_guard_action action =
+        has_policy && arming->policy.is_on ? action_choose(core) : order->action;
 
     arming->is_order_changed |= order->has_policy != has_policy || order->is_wanted != is_wanted ||
                                 order->may_drop != is_droppable || order->work != arming->work ||
-                                order->lease_id != arming->lease_id;
+                                order->lease_id != arming->lease_id || order->action != action;
+    order->action = action;
     order->has_policy = has_policy;
     order->is_wanted = is_wanted;
     order->may_drop = is_droppable;

@@ -153,6 +153,7 @@ struct mu_effect {
         struct mu_effect_link link;
         struct mu_effect_link_ask link_ask;
         int exit_code;
+        bool is_power_off; /* Of a RESET: the machine stays off. */
     };
 };
 

@@ -10,13 +10,26 @@
 #include "base/phrase.h"
 #include "model/params.h"
 #include "node/core_private.h"
+#include "replica/fence_request.h"
+
+/* Returns whether a fencing is to power this node off, and no device has done it. */
+static bool
+is_off_due(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_state_fence *ended = mu_fence_lease_find_ended(state, core->node_id);
+
+    return mu_fence_request_is_off_pending(state, mu_state_find_node(state, core->node_id)) ||
+           (core->execution.is_fenced && ended && strcmp(ended->action, "off") == 0 &&
+            core->feature_level >= MU_FEATURE_FENCE_REQUEST);
+}
 
 static void
 reset_self(struct mu_core *core, const char *why)
 {
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why)->kind =
         MU_LOG_SELF_FENCING;
-    (void)mu_core_add(core, MU_EFFECT_RESET);
+    mu_core_add(core, MU_EFFECT_RESET)->is_power_off = is_off_due(core);
     mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 1;
     core->phase = MU_CORE_ENDED;
 }
@@ -161,8 +174,13 @@ static bool
 lease_react(struct mu_core *core)
 {
     const struct mu_guard_report *report = core->arming.report;
-    bool is_by_lease = mu_fence_lease_has_ended(&core->state, core->node_id);
+    bool is_by_lease = mu_fence_lease_find_ended(&core->state, core->node_id) != NULL;
 
+    if (is_by_lease && is_off_due(core)) {
+        reset_self(core, "self-fencing: this node was fenced with the action \"off\"; powering "
+                         "it off");
+        return true;
+    }
     if (report && report->is_bound && report->is_holding) {
         reset_self(core, "self-fencing: this node was fenced but is still running resources; "
                          "resetting it");
@@ -189,6 +207,12 @@ mu_fenced_consider(struct mu_core *core)
     if (has_watchdog(core) && core->phase == MU_CORE_ACTIVE && is_out_of_reach(core)) {
         reset_self(core, "self-fencing by watchdog: this node must be fenced "
                          "and no other node can fence it");
+        return;
+    }
+    /* See mu_fence_request_outlasts_join(). */
+    if (core->phase == MU_CORE_ACTIVE && is_out_of_reach(core) && is_off_due(core) && self &&
+        strcmp(self->boot_id, core->boot_id) != 0) {
+        mu_view_rejoin(core, "this node has rebooted, and no device could power it off");
         return;
     }
     if (core->execution.is_fenced || core->phase != MU_CORE_ACTIVE || !self || !self->was_fenced ||

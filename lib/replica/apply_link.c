@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "model/params.h"
 #include "replica/fence.h"
+#include "replica/fence_request.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -325,13 +326,16 @@ admission_check(struct mu_apply *apply, struct mu_state_node *node, bool is_new_
     struct mu_state *state = apply->state;
     const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
 
-    if (fence && !is_new_boot &&
-        (node->remote.is_condemned || !mu_fence_is_cancellable(state, fence, apply->scratch))) {
+    if (mu_fence_request_outlasts_join(state, node, apply->scratch) ||
+        (fence && !is_new_boot &&
+         (node->remote.is_condemned || !mu_fence_is_cancellable(state, fence, apply->scratch)))) {
         return "the node is being fenced";
     }
-    mu_fence_end(apply, node->id, is_new_boot,
-                 is_new_boot ? "the node has rejoined after a reboot"
-                             : "the node rejoined before it was fenced");
+    if (is_new_boot) {
+        mu_fence_end_by_boot(apply, node);
+    } else {
+        mu_fence_end(apply, node->id, false, "the node rejoined before it was fenced");
+    }
     return mu_fence_late_ms(state, node->id) > 0 ? "an earlier fencing might still take effect"
                                                  : NULL;
 }

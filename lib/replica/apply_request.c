@@ -389,6 +389,11 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
         return 0;
     }
     node = mu_state_get_node(state, found->id);
+    if (strcmp(body->name, "terminate") == 0 &&
+        mu_fence_request_take_attribute(state, node, body->has_value ? body->value : NULL)) {
+        mu_apply_touch(apply);
+        return mu_fence_request_apply(apply, node, "", err);
+    }
     if (body->delay_ms > 0 && !is_shutdown) {
         mu_dampen_put(state, node, body);
         return 0;

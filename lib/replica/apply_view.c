@@ -152,11 +152,19 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         node->incarnation == member->incarnation) {
         return; /* Still on its way; it gets the state once more. */
     }
+    if (mu_fence_request_outlasts_join(state, node, apply->scratch)) {
+        /* The former boot id stays, so that a later join still proves the reboot. */
+        node->incarnation = member->incarnation;
+        node->was_fenced = false;
+        mu_state_find_fence(state, node->id)->target_incarnation = member->incarnation;
+        mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN, "it is being powered off");
+        return;
+    }
     if (is_new_boot) {
-        mu_fence_end(apply, node->id, !is_unseen && !mu_fence_request_is_off(state, node),
-                     is_unseen ? "the node has joined for the first time"
-                               : "the node has rejoined after a reboot");
-        if (!is_unseen) {
+        if (is_unseen) {
+            mu_fence_end(apply, node->id, false, "the node has joined for the first time");
+        } else {
+            mu_fence_end_by_boot(apply, node);
             mu_apply_node_forget(apply, node);
         }
         node->attributes_count = 0;

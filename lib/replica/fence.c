@@ -648,6 +648,9 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
     fence->action = action->task == MU_TASK_FENCE_OFF  ? "off"
                     : action->task == MU_TASK_FENCE_ON ? "on"
                                                        : "reboot";
+    if (action->task == MU_TASK_FENCE_REBOOT && mu_fence_request_is_off_recent(state, target)) {
+        fence->action = "off";
+    }
     fence->target_incarnation = target ? target->incarnation : 0;
     if (mu_state_level(state) >= MU_FEATURE_FENCE_CAUSE) {
         fence->cause = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CAUSE));
@@ -704,6 +707,23 @@ time_measure(struct mu_apply *apply, const struct mu_state_fence *fence,
 }
 
 static void
+target_set_down(struct mu_apply *apply, struct mu_state_node *target)
+{
+    struct mu_state *state = apply->state;
+
+    mu_apply_node_forget(apply, target);
+    if (mu_state_get_member(state, target->id)) {
+        (void)mu_state_end_locks(state, target->id, NULL);
+    }
+    target->attributes_count = 0;
+    target->state = MU_NODE_STATE_DOWN;
+    target->since_ms = state->wall_ms;
+    target->was_fenced = true;
+    target->has_run = false;
+    mu_apply_completeness(apply);
+}
+
+static void
 fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
           const char *how)
 {
@@ -733,18 +753,10 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
             mu_text_make(apply->scratch, "%" PRId64, state->wall_ms / 1000));
     } else if (is_done && target) {
         /* The plan expects this: it goes on, it is not made anew. */
-        mu_apply_node_forget(apply, target);
-        if (mu_state_get_member(state, target->id)) {
-            (void)mu_state_end_locks(state, target->id, NULL);
-        }
-        target->attributes_count = 0;
-        target->state = MU_NODE_STATE_DOWN;
-        target->since_ms = state->wall_ms;
-        target->was_fenced = true;
-        target->has_run = false;
-        mu_apply_completeness(apply);
+        target_set_down(apply, target);
     } else if (target && is_for_offline_node(state, fence)) {
         (void)mu_state_set_attribute(state, target, "terminate", NULL);
+        (void)mu_state_set_attribute(state, target, MU_DEVICE_REQUESTED_ACTION, NULL);
     }
     if (action_index == MU_PLAN_NONE) {
         mu_apply_touch(apply);
@@ -840,6 +852,10 @@ lease_end(struct mu_apply *apply, struct mu_state_fence *fence,
     bool is_shooting = fence->state == MU_FENCE_RUNNING && !role->is_step;
     uint64_t op_id = fence->op_id;
 
+    /* A remote node can only reset itself, and the history must not claim more. */
+    if (is_remote(state, fence) && mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST) {
+        fence->action = "reboot";
+    }
     fence->is_by_lease = true;
     fence->device = mu_state_text(state, role->device == MU_CONFIG_NONE
                                              ? MU_LEASE_DEVICE
@@ -945,6 +961,17 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
     }
     if (is_shooting && fence) {
         fence->due_ms = apply->state->time_ms + LATE_MS;
+    }
+}
+
+void
+mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
+{
+    bool is_unmet = mu_fence_request_is_off_pending(apply->state, target);
+
+    mu_fence_end(apply, target->id, !is_unmet, "the node has rejoined after a reboot");
+    if (is_unmet) {
+        target_set_down(apply, target);
     }
 }
 

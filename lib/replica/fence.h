@@ -40,6 +40,9 @@ void mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *
 void mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
                   const char *how);
 
+/* Ends the pending fencing of a node that has rebooted. An "off" is recorded as cancelled. */
+void mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target);
+
 /* Tells whether the target of the pending 'fence' may rejoin without a reboot, which cancels
  * the fencing: no device has a command that could still reach the node. */
 bool mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state_fence *fence,

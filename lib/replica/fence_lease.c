@@ -232,16 +232,16 @@ mu_fence_lease_make_result(const struct mu_fence_lease *request, const char *fai
                                    .parts = mu_state_no_parts()};
 }
 
-bool
-mu_fence_lease_has_ended(const struct mu_state *state, uint32_t target_id)
+const struct mu_state_fence *
+mu_fence_lease_find_ended(const struct mu_state *state, uint32_t target_id)
 {
     for (uint32_t i = state->fences_count; i-- > 0;) {
         const struct mu_state_fence *fence = &state->fences[i];
 
         if (fence->target_id == target_id && fence->state == MU_FENCE_DONE &&
             strcmp(fence->action, "on") != 0) {
-            return fence->is_by_lease;
+            return fence->is_by_lease ? fence : NULL;
         }
     }
-    return false;
+    return NULL;
 }

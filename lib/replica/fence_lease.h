@@ -39,7 +39,8 @@ uint32_t mu_fence_lease_list(const struct mu_state *state, uint32_t executor_id,
 struct mu_body_result mu_fence_lease_make_result(const struct mu_fence_lease *request,
                                                  const char *failure);
 
-/* Tells whether the newest completed fencing of 'target_id' was proven by its lease alone. */
-bool mu_fence_lease_has_ended(const struct mu_state *state, uint32_t target_id);
+/* Returns the newest completed fencing of 'target_id' if its lease alone proved it, or null. */
+const struct mu_state_fence *mu_fence_lease_find_ended(const struct mu_state *state,
+                                                       uint32_t target_id);
 
 #endif /* MU_REPLICA_FENCE_LEASE_H */

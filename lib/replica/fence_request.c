@@ -12,11 +12,14 @@
 #include "replica/remotes.h"
 #include "replica/safety.h"
 
+/* Covers the time that Corosync needs to detect a loss. */
+static const int64_t OFF_RECENT_MS = 60000;
+
 /* The most capable means to fence a node, in ascending order. */
 enum means {
     MEANS_NONE,
-    MEANS_WATCHDOG, /* Resets a node that takes part in the cluster. */
-    MEANS_DISK,     /* Can also make such a node power itself off. */
+    MEANS_WATCHDOG, /* Needs a node that takes part in the cluster. */
+    MEANS_DISK,     /* Also passes the action to such a node after it is lost. */
     MEANS_DEVICE,   /* Needs no help from the node. */
 };
 
@@ -60,6 +63,70 @@ mu_fence_request_is_off(const struct mu_state *state, const struct mu_state_node
     return node && mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST &&
            mu_state_get_attribute(node, "terminate") &&
            is_off(mu_state_get_attribute(node, MU_DEVICE_REQUESTED_ACTION));
+}
+
+bool
+mu_fence_request_is_off_pending(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_state_fence *fence = node ? mu_state_find_fence(state, node->id) : NULL;
+
+    return fence && mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST &&
+           (is_off(fence->action) || mu_fence_request_is_off(state, node));
+}
+
+bool
+mu_fence_request_outlasts_join(const struct mu_state *state, const struct mu_state_node *node,
+                               struct mu_arena *arena)
+{
+    const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
+
+    return fence && mu_fence_request_is_off(state, node) && !*fence->reason &&
+           !mu_fence_is_cancellable(state, fence, arena);
+}
+
+bool
+mu_fence_request_is_off_recent(const struct mu_state *state, const struct mu_state_node *node)
+{
+    if (!node || node->is_remote || node->has_run ||
+        mu_state_level(state) < MU_FEATURE_FENCE_REQUEST ||
+        mu_state_find_member(state, node->id) || mu_state_get_attribute(node, "terminate")) {
+        return false;
+    }
+    for (uint32_t i = state->fences_count; i-- > 0;) {
+        const struct mu_state_fence *fence = &state->fences[i];
+
+        if (fence->target_id == node->id && fence->ended_wall_ms != 0 &&
+            strcmp(fence->action, "on") != 0) {
+            return is_off(fence->action) && !fence->is_by_lease &&
+                   state->wall_ms - fence->ended_wall_ms < OFF_RECENT_MS;
+        }
+    }
+    return false;
+}
+
+static void
+request_record(struct mu_state *state, struct mu_state_node *node, const char *action)
+{
+    (void)mu_state_set_attribute(state, node, "terminate", "true");
+    (void)mu_state_set_attribute(state, node, MU_DEVICE_REQUESTED_ACTION, *action ? action : NULL);
+}
+
+bool
+mu_fence_request_take_attribute(struct mu_state *state, struct mu_state_node *node,
+                                const char *value)
+{
+    bool is_set = false;
+
+    if (mu_state_level(state) < MU_FEATURE_FENCE_REQUEST) {
+        return false;
+    }
+    if (!value || mu_text_parse_bool(value, &is_set) < 0 || !is_set) {
+        (void)mu_state_set_attribute(state, node, MU_DEVICE_REQUESTED_ACTION, NULL);
+        return false;
+    }
+    return state->config && state->config->options.fencing_enabled &&
+           (node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_LEAVING) &&
+           !mu_remotes_find_container(state, node);
 }
 
 int
@@ -114,6 +181,7 @@ void
 mu_fence_request_power_off(struct mu_apply *apply, uint32_t node_id)
 {
     if (means_find(apply, mu_state_find_node(apply->state, node_id)) == MEANS_DEVICE) {
+        request_record(apply->state, mu_state_get_node(apply->state, node_id), "off");
         fencing_start(apply, node_id, "off");
     }
 }
@@ -123,14 +191,17 @@ obstacle_find(const struct mu_state *state, const struct mu_state_node *node, co
               enum means means)
 {
     if (node->state == MU_NODE_STATE_DOWN && means != MEANS_DEVICE) {
-        return "it is offline, so it cannot fence itself, and no fence device can fence it; "
-               "add a fence device, or power the node off manually";
+        return "it is offline, so it cannot fence itself by watchdog or SBD disk; "
+               "add a power fence device, or power the node off manually";
     }
     if (node->state == MU_NODE_STATE_DOWN && !has_quorum(state)) {
         return "this partition has no quorum; try again when quorum is restored";
     }
-    if (is_off(action) && means == MEANS_WATCHDOG) {
-        return "a watchdog cannot power it off; request a reboot, or add a fence device";
+    /* A member learns of the action, and a lost one has the property; see node/arming.c. */
+    if (is_off(action) && means == MEANS_WATCHDOG && !mu_state_find_member(state, node->id) &&
+        (node->is_remote || !is_off(state->config->options.fencing_action))) {
+        return "its watchdog cannot power it off; use \"muster node fence\" with \"--action "
+               "reboot\", or add a fence device";
     }
     return NULL;
 }
@@ -159,8 +230,7 @@ machine_request(struct mu_apply *apply, struct mu_state_node *node, const char *
         return -EPROTO;
     }
     action = mu_fence_request_is_off(state, node) ? "off" : action;
-    (void)mu_state_set_attribute(state, node, "terminate", "true");
-    (void)mu_state_set_attribute(state, node, MU_DEVICE_REQUESTED_ACTION, *action ? action : NULL);
+    request_record(state, node, action);
     if (!pending && means != MEANS_NONE && has_quorum(state)) {
         fencing_start(apply, node->id, *action ? action : state->config->options.fencing_action);
     } else if (pending) {

@@ -25,6 +25,24 @@ MU_NODISCARD int mu_fence_request_apply(struct mu_apply *apply, struct mu_state_
 /* Returns whether a request to power off 'node', which can be null, is pending. */
 bool mu_fence_request_is_off(const struct mu_state *state, const struct mu_state_node *node);
 
+/* Returns whether 'node' has a pending fencing that is to power it off, for whatever reason. */
+bool mu_fence_request_is_off_pending(const struct mu_state *state,
+                                     const struct mu_state_node *node);
+
+/* Returns whether the fencing of 'node' continues although the node returns: a user wants it off,
+ * and a device is at work. After a failure it does not, so that a reboot still ends the outage. */
+bool mu_fence_request_outlasts_join(const struct mu_state *state, const struct mu_state_node *node,
+                                    struct mu_arena *arena);
+
+/* Returns whether 'node' was lost while joining, just after an "off": the join can be older. */
+bool mu_fence_request_is_off_recent(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Handles a client's change of the attribute "terminate", with which crmsh requests a fencing.
+ * A null 'value' deletes it. Returns whether the change must be applied as a request to fence,
+ * because the scheduler ignores the attribute of a node that has left. */
+bool mu_fence_request_take_attribute(struct mu_state *state, struct mu_state_node *node,
+                                     const char *value);
+
 /* Powers off a node that was just fenced in another way, if a device can do that. */
 void mu_fence_request_power_off(struct mu_apply *apply, uint32_t node_id);
 
