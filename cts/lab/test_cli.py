@@ -501,6 +501,21 @@ class Cli(LabTest):
                   "--wait")
         self.assertNotEqual(started(), before)
 
+    def test_a_ticket_of_booth_is_explained(self):
+        self.call("crm_ticket", "-t", "geo", "-r", "--force", "-S", "owner", "-v", "7")
+        self.good("configure", "load", "update", "-",
+                  text=f"primitive geo-db {DUMMY}\nrsc_ticket geo-needed geo: geo-db\n")
+        self.settle()
+        self.assertIn("booth grant geo", self.tool("why", "geo-db").stdout)
+        self.assertIn("managed by booth", self.done("site", "ticket", "grant", "geo").stderr)
+        self.settle()
+        self.done("resource", "unmanage", "geo-db")
+        self.call("crm_ticket", "-t", "geo", "-C", "--force")
+        self.assertIn("is active without ticket", str(self.status()["problems"]))
+        self.done("resource", "manage", "geo-db")
+        self.settle()
+        self.done("--force", "configure", "delete", "geo-needed", "geo-db")
+
     def test_tickets_and_fencing_answer_as_agents_expect(self):
         call = self.call
         call("crm_ticket", "-t", "nosuch", "-q", code=105)

@@ -12,6 +12,7 @@
 #include "model/names.h"
 #include "model/override.h"
 #include "model/rule_date.h"
+#include "model/ticket_edit.h"
 #include "sched/location.h"
 #include "sched/node_state.h"
 
@@ -806,6 +807,19 @@ location_lift(const struct mu_why *why, const char *id, const char *resource)
                                        : mu_text_make(why->arena, "muster configure delete %s", id);
 }
 
+/* Only booth knows whether another site has a ticket that it manages. */
+static const char *
+ticket_lift(const struct mu_why *why, const char *id, bool is_granted)
+{
+    const struct mu_status_ticket *ticket = mu_ticket_find(why->snapshot->status, id);
+
+    if (!is_granted && ticket && mu_ticket_get_attribute(ticket, "owner")) {
+        return mu_text_make(why->arena, "booth grant %s", id);
+    }
+    return mu_text_make(why->arena, "muster site ticket %s %s", is_granted ? "activate" : "grant",
+                        id);
+}
+
 const char *
 mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
             uint32_t instance, uint32_t node)
@@ -828,9 +842,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
         return mu_text_make(why->arena, "muster resource cleanup %s%s%s", id,
                             *where ? " " : "", where);
     case MU_REASON_TICKET:
-        return mu_text_make(why->arena, "muster site ticket %s %s",
-                            reason->numbers[0] ? "activate" : "grant",
-                            reason->detail);
+        return ticket_lift(why, reason->detail, reason->numbers[0] != 0);
     case MU_REASON_SHUTDOWN_LOCK:
         return mu_text_make(why->arena, "start node %s",
                             node_name(why, reason->other_node));

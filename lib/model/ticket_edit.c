@@ -118,3 +118,25 @@ mu_ticket_edit(struct mu_arena *arena, struct mu_status_ticket *ticket,
     }
     return r;
 }
+
+const char *
+mu_ticket_get_attribute(const struct mu_status_ticket *ticket, const char *name)
+{
+    for (uint32_t i = 0; i < ticket->attributes_count; i++) {
+        if (strcmp(ticket->attributes[i].name, name) == 0) {
+            return ticket->attributes[i].value;
+        }
+    }
+    return NULL;
+}
+
+const struct mu_status_ticket *
+mu_ticket_find(const struct mu_status *status, const char *id)
+{
+    for (uint32_t i = 0; i < status->tickets_count; i++) {
+        if (strcmp(status->tickets[i].id, id) == 0) {
+            return &status->tickets[i];
+        }
+    }
+    return NULL;
+}

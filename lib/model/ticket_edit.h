@@ -22,4 +22,10 @@ MU_NODISCARD int mu_ticket_edit(struct mu_arena *arena,
                                 const char *wish, int64_t now_ms,
                                 struct mu_errbuf *err);
 
+/* Returns the value of the attribute 'name', or null. */
+const char *mu_ticket_get_attribute(const struct mu_status_ticket *ticket, const char *name);
+
+/* Returns the ticket with 'id', or null. */
+const struct mu_status_ticket *mu_ticket_find(const struct mu_status *status, const char *id);
+
 #endif /* MU_MODEL_TICKET_EDIT_H */

@@ -56,25 +56,26 @@ mu_ticket_size(const struct mu_status_ticket *ticket)
 int64_t
 mu_ticket_expiry_s(const struct mu_status_ticket *ticket)
 {
-    for (uint32_t i = 0; i < ticket->attributes_count; i++) {
-        int64_t expiry_s;
+    const char *text = mu_ticket_get_attribute(ticket, "expires");
+    int64_t expiry_s;
 
-        if (strcmp(ticket->attributes[i].name, "expires") == 0 &&
-            mu_text_parse_int64(ticket->attributes[i].value, &expiry_s) == 0) {
-            return expiry_s;
-        }
-    }
-    return INT64_MAX;
+    return text && mu_text_parse_int64(text, &expiry_s) == 0 ? expiry_s : INT64_MAX;
+}
+
+/* A manual ticket of booth has no lease: its "expires" is a time before the grant, which can be
+ * rounded up. */
+static bool
+expires_after_grant(const struct mu_status_ticket *ticket)
+{
+    int64_t expiry_s = mu_ticket_expiry_s(ticket);
+
+    return expiry_s <= EXPIRY_S_MAX && expiry_s > ticket->last_granted_s + 1;
 }
 
 bool
 mu_ticket_has_lease(const struct mu_status_ticket *ticket)
 {
-    int64_t expiry_s = mu_ticket_expiry_s(ticket);
-
-    /* A manual ticket of booth has no lease: its "expires" is a time before the grant, which can
-     * be rounded up. */
-    return ticket->is_granted && expiry_s <= EXPIRY_S_MAX && expiry_s > ticket->last_granted_s + 1;
+    return ticket->is_granted && expires_after_grant(ticket);
 }
 
 bool
@@ -153,11 +154,22 @@ ticket_edit(struct mu_apply *apply, const struct mu_body_request *body,
         /* Only the clock from which booth has computed "expires" gives the length of the lease. */
         wall_ms = body->wall_ms;
         /* An administrator takes over from booth. */
-        if (strcmp(changes, "grant") == 0 && mu_ticket_expiry_s(ticket) <= wall_ms / 1000) {
+        if (strcmp(changes, "grant") == 0 && mu_ticket_expiry_s(ticket) <= wall_ms / 1000 + 1) {
             changes = "grant\n-expires";
         }
     }
     return mu_ticket_edit(apply->state->arena, ticket, changes, wall_ms, err);
+}
+
+/* A renewal that arrives after its own end looks like a manual grant. But it follows a lease of the
+ * same owner, whereas booth changes the owner when it revokes a ticket. */
+static bool
+is_late_renewal(const struct mu_status_ticket *former, const struct mu_status_ticket *wanted)
+{
+    return former && former->last_granted_s >= 0 && expires_after_grant(former) &&
+           wanted->is_granted && mu_ticket_expiry_s(wanted) <= wanted->last_granted_s + 1 &&
+           mu_text_equal_or_null(mu_ticket_get_attribute(former, "owner"),
+                                 mu_ticket_get_attribute(wanted, "owner"));
 }
 
 int
@@ -182,6 +194,12 @@ mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body, stru
     r = r < 0 ? r : change_check(state, ticket, &wanted, err);
     if (r < 0) {
         return r;
+    }
+    if (mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT && is_late_renewal(ticket, &wanted)) {
+        mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL, MU_TICKET_EXPIRED_FORMAT,
+                       wanted.id);
+        wanted.is_granted = false;
+        wanted.last_granted_s = ticket->last_granted_s;
     }
     ticket = mu_status_get_ticket(state->arena, &state->tickets, &state->tickets_count,
                                   mu_state_text(state, body->name));

@@ -24,6 +24,7 @@
 #include "show/remote.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
+#include "show/ticket_loss.h"
 #include "show/update.h"
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4, CHANGE_SLOW_MS = 5000 };
@@ -589,6 +590,28 @@ add_fencing(struct report *report)
                              : mu_show_remote_confirmation(report->sight, one->target_id,
                                                            report->arena),
                 .since_ms = one->asked_wall_ms});
+    }
+}
+
+static void
+add_lost_tickets(struct report *report)
+{
+    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
+        const struct mu_tree_item *one = report->tree->instances[i];
+        const char *ticket = mu_show_find_lost_ticket(report->sight->snapshot, one);
+
+        if (ticket) {
+            add(report,
+                &(struct mu_problem){
+                    .severity = MU_PROBLEM_ERROR,
+                    .what = one->id,
+                    .text = mu_text_make(report->arena,
+                                         "resource \"%s\" is active without ticket \"%s\", so "
+                                         "another site might run it too",
+                                         one->id, ticket),
+                    .next = "the cluster does not stop an unmanaged resource; stop it manually, "
+                            "or let the cluster manage it again"});
+        }
     }
 }
 
@@ -1233,6 +1256,7 @@ mu_show_problems(const struct mu_sight *sight,
         add_failures(&report);
         add_unplaced(&report);
         add_vacant(&report);
+        add_lost_tickets(&report);
         add_held(&report);
         add_warnings(&report);
         add_outlook(&report);

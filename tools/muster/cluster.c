@@ -187,11 +187,35 @@ show_tickets(struct mu_tool *tool, const char *ticket)
                         ticket, ticket);
 }
 
+static int
+warn_of_booth(struct mu_tool *tool, const char *ticket)
+{
+    struct mu_cib_edit edit;
+    int code = mu_cib_edit_open(tool, true, &edit);
+
+    if (code) {
+        return code;
+    }
+    for (const struct mu_doc_element *one = mu_doc_root(edit.doc); one;
+         one = mu_doc_walk(one, mu_doc_root(edit.doc))) {
+        if (mu_doc_is(one, "ticket_state") && mu_doc_get(one, "owner") &&
+            mu_text_equal_or_null(mu_doc_get(one, "id"), ticket)) {
+            mu_tool_warn(tool,
+                         "ticket \"%s\" is managed by booth, which this grant bypasses; run "
+                         "\"booth list\", and revoke the ticket here if another site has it",
+                         ticket);
+        }
+    }
+    mu_cib_edit_close(&edit);
+    return MU_TOOL_OK;
+}
+
 int
 mu_muster_cluster_ticket(struct mu_tool *tool, int argc, char **argv)
 {
     static const char *const verbs[] = {"grant",    "revoke", "standby",
                                         "activate", "show",   NULL};
+    int code;
     bool is_known = false;
 
     for (unsigned i = 0; argc > 0 && verbs[i]; i++) {
@@ -204,6 +228,10 @@ mu_muster_cluster_ticket(struct mu_tool *tool, int argc, char **argv)
     }
     if (strcmp(argv[0], "show") == 0) {
         return show_tickets(tool, argv[1]);
+    }
+    code = strcmp(argv[0], "grant") == 0 ? warn_of_booth(tool, argv[1]) : MU_TOOL_OK;
+    if (code) {
+        return code;
     }
     return mu_request_send(
         tool, "ticket",

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/ticket_loss.h"
+
+#include "model/ticket_edit.h"
+
+static bool
+is_named(const struct mu_config *config, const struct mu_tree_item *instance, uint32_t resource,
+         enum mu_role role)
+{
+    for (uint32_t i = instance->index; i != MU_CONFIG_NONE; i = config->resources[i].parent) {
+        if (i == resource) {
+            return role != MU_ROLE_PROMOTED || instance->role == MU_ROLE_PROMOTED;
+        }
+    }
+    return false;
+}
+
+static bool
+depends_on(const struct mu_config *config, const struct mu_tree_item *instance,
+           const struct mu_config_ticket *constraint)
+{
+    for (uint32_t i = 0; i < constraint->sets_count; i++) {
+        const struct mu_config_set *set = &constraint->sets[i];
+
+        for (uint32_t k = 0; k < set->resources_count; k++) {
+            if (is_named(config, instance, set->resources[k], set->role)) {
+                return true;
+            }
+        }
+    }
+    return is_named(config, instance, constraint->resource, constraint->role);
+}
+
+const char *
+mu_show_find_lost_ticket(const struct mu_snapshot *snapshot, const struct mu_tree_item *instance)
+{
+    if (instance->is_managed || instance->nodes_count == 0) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < snapshot->config->tickets_count; i++) {
+        const struct mu_config_ticket *constraint = &snapshot->config->tickets[i];
+        const struct mu_status_ticket *ticket =
+            mu_ticket_find(snapshot->status, constraint->ticket);
+
+        if ((!ticket || !ticket->is_granted) &&
+            depends_on(snapshot->config, instance, constraint)) {
+            return constraint->ticket;
+        }
+    }
+    return NULL;
+}
