@@ -71,6 +71,27 @@ START_TEST(a_patch_leads_from_any_state_to_any_other)
 }
 END_TEST
 
+START_TEST(unchanged_siblings_cost_no_memory)
+{
+    struct mu_doc *from = parse("<cib><a/></cib>");
+    size_t used = arena.used;
+    struct mu_doc *patch;
+    struct mu_doc *to;
+
+    for (int i = 0; i < 20000; i++) {
+        (void)mu_doc_add(mu_doc_edit(from, mu_doc_first(mu_doc_root(from))), "b");
+    }
+    to = mu_doc_copy(from);
+    (void)mu_doc_add(mu_doc_edit(to, mu_doc_root(to)), "c");
+    patch = mu_doc_patch_make(&arena, from, to);
+    ck_assert_ptr_nonnull(patch);
+    ck_assert_uint_lt(arena.used - used, 20000);
+    mu_doc_free(patch);
+    mu_doc_free(to);
+    mu_doc_free(from);
+}
+END_TEST
+
 START_TEST(an_exact_patch_keeps_comments_and_the_order_of_attributes)
 {
     static const char *const texts[] = {
@@ -184,6 +205,7 @@ main(void)
     tcase_add_test(tcase, a_patch_says_what_others_expect);
     tcase_add_test(tcase, what_cannot_be_done_is_refused);
     tcase_add_test(tcase, what_is_gone_is_deleted_already);
+    tcase_add_test(tcase, unchanged_siblings_cost_no_memory);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/index.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -20,6 +21,8 @@ struct maker {
 struct slot {
     const struct mu_doc_element *node;
     struct slot *twin; /* In the other version, or null. */
+    struct slot *next_namesake;
+    struct slot *first_unmatched; /* Set in the last of all namesakes. */
     bool is_skipped;   /* It no longer counts in positions. */
     bool is_moved;
 };
@@ -206,12 +209,41 @@ row_make(const struct maker *maker, const struct mu_doc_element *parent)
     return row;
 }
 
-/* A comment has no name, so its twin has the same text at the same position. */
+static const char *
+key_make(struct mu_arena *arena, const struct mu_doc_element *node)
+{
+    const char *id = mu_doc_get(node, "id");
+
+    return id ? mu_text_make(arena, "%s %s", mu_doc_name(node), id) : mu_doc_name(node);
+}
+
+/* Returns an index from each name and id to the last slot of 'row' that has them. */
+static struct mu_index
+namesakes_link(struct mu_arena *arena, const struct row *row)
+{
+    struct mu_index index;
+
+    mu_index_init(&index, arena);
+    for (size_t i = row->count; i-- > 0;) {
+        const char *key = key_make(arena, row->items[i].node);
+        struct slot *last;
+
+        (void)mu_index_add(&index, key, (uint32_t)i);
+        last = &row->items[mu_index_find(&index, key)];
+        row->items[i].next_namesake = last->first_unmatched;
+        last->first_unmatched = &row->items[i];
+    }
+    return index;
+}
+
+/* Namesakes are matched in order. A comment has no name, so its twin has the same text at the same
+ * position. */
 static struct slot *
-twin_find(const struct row *after, const struct mu_doc_element *node,
+twin_take(const struct row *after, const struct mu_index *index, const struct mu_doc_element *node,
           size_t position)
 {
-    const struct mu_doc_element *twin = NULL;
+    struct slot *twin;
+    uint32_t last;
 
     if (mu_doc_kind(node) == MU_DOC_COMMENT) {
         return position < after->count &&
@@ -220,15 +252,12 @@ twin_find(const struct row *after, const struct mu_doc_element *node,
                    ? &after->items[position]
                    : NULL;
     }
-    if (after->count > 0) {
-        twin = mu_doc_match_twin(mu_doc_parent(after->items[0].node), node);
+    last = mu_index_find(index, key_make(index->arena, node));
+    twin = last < after->count ? after->items[last].first_unmatched : NULL;
+    if (twin) {
+        after->items[last].first_unmatched = twin->next_namesake;
     }
-    for (size_t i = 0; twin && i < after->count; i++) {
-        if (after->items[i].node == twin) {
-            return &after->items[i];
-        }
-    }
-    return NULL;
+    return twin;
 }
 
 static void
@@ -284,10 +313,11 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
     struct row before = row_make(maker, from);
     struct row after = row_make(maker, to);
     size_t kept = 0;
+    const struct mu_index index = namesakes_link(maker->arena, &after);
 
     for (size_t i = 0; i < before.count; i++) {
         const struct mu_doc_element *node = before.items[i].node;
-        struct slot *twin = twin_find(&after, node, kept);
+        struct slot *twin = twin_take(&after, &index, node, kept);
 
         before.items[i].is_skipped = !twin;
         if (twin) {
@@ -296,7 +326,8 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
         }
         if (is_deleting && !twin) {
             deletion_add(maker, node, path, kept);
-        } else if (is_deleting && mu_doc_first_node(node)) {
+        } else if (is_deleting && mu_doc_first_node(node) &&
+                   !mu_doc_match_trees(node, twin->node, true)) {
             elements_compare(maker, node, twin->node,
                              path_of(maker->arena, path, node), true);
         }
@@ -314,7 +345,8 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
 
             position_set(maker, change, i);
             mu_doc_append(change, mu_doc_make_copy(maker->patch, slot->node));
-        } else if (mu_doc_kind(slot->node) == MU_DOC_ELEMENT) {
+        } else if (mu_doc_kind(slot->node) == MU_DOC_ELEMENT &&
+                   (slot->is_moved || !mu_doc_match_trees(slot->twin->node, slot->node, true))) {
             const char *own = path_of(maker->arena, path, slot->twin->node);
 
             elements_compare(maker, slot->twin->node, slot->node, own, false);
