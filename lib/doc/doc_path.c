@@ -132,6 +132,11 @@ xpath_run(struct mu_doc_path_finder *finder, const char *path, struct mu_arena *
                       "XPath \"%.80s\": character 1: the expression returns a "
                       "value instead of elements",
                       path);
+    } else if (context && context->opCount >= STEPS_MAX) {
+        mu_errbuf_set(err,
+                      "cannot evaluate XPath \"%.80s\": it needs more than %d steps; simplify "
+                      "the expression",
+                      path, STEPS_MAX);
     } else {
         mu_errbuf_set(err,
                       "XPath \"%.80s\": syntax error at character %d "
