@@ -269,7 +269,8 @@ config_authorize(struct mu_acl_view *view, struct mu_request *change,
     }
     if (rc == 0) {
         mu_text_buffer_init(&text, scratch);
-        mu_doc_write_pretty(mu_doc_first(mu_doc_root(wanted)), 0, &text);
+        /* Indented as by the tools, so that the members read only what has changed. */
+        mu_doc_write_pretty(mu_doc_first(mu_doc_root(wanted)), 1, &text);
         change->xml = (struct mu_span){(const unsigned char *)text.data, text.length};
         /* The authorization holds only for this revision. */
         if (!change->base_revision) {

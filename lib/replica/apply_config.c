@@ -54,9 +54,9 @@ lease_check(const struct mu_apply *apply, const struct mu_config *config, struct
 }
 
 /* Reads the configuration in 'body', and keeps what was read for when it comes into
- * force. */
+ * force. Sets '*ret_doc', which the caller frees, if it has parsed the whole text. */
 static int
-config_read(struct mu_apply *apply, const struct mu_body_config *body,
+config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu_doc **ret_doc,
             struct mu_errbuf *err)
 {
     const struct mu_state *state = apply->state;
@@ -85,7 +85,7 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body,
     }
     r = mu_config_read_change(draft ? &draft->arena : apply->scratch, doc,
                               state->config, &config, err);
-    mu_doc_free(doc);
+    *ret_doc = doc;
     if (r == 0) {
         r = nodes_count_check(state, config, err);
     }
@@ -110,7 +110,7 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body,
 
 /* Checks all of a proposal, whose text becomes the whole configuration. */
 static int
-proposal_check(struct mu_apply *apply, struct mu_body_config *body,
+proposal_check(struct mu_apply *apply, struct mu_body_config *body, struct mu_doc **ret_doc,
                struct mu_errbuf *err)
 {
     struct mu_state *state = apply->state;
@@ -148,7 +148,7 @@ proposal_check(struct mu_apply *apply, struct mu_body_config *body,
     if (r == 0 && is_fencing_only && !mu_apply_is_fencing_change(state, body->xml)) {
         return mu_apply_may_change(state, "the configuration", err);
     }
-    return r < 0 ? r : config_read(apply, body, err);
+    return r < 0 ? r : config_read(apply, body, ret_doc, err);
 }
 
 static struct mu_span
@@ -180,6 +180,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     struct mu_state_proposal *proposal = &state->proposal;
     struct mu_errbuf err = {.text = ""};
     struct mu_span kept = kept_take(state, body);
+    struct mu_doc *doc = NULL;
     int r;
 
     if ((body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE) ||
@@ -197,8 +198,9 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
         proposal->request == body->request) {
         return; /* Sent again after a view change; it is being stored. */
     }
-    r = proposal_check(apply, body, &err);
+    r = proposal_check(apply, body, &doc, &err);
     if (r < 0) {
+        mu_doc_free(doc);
         mu_apply_answer(apply, body->request, r, err.text);
         return;
     }
@@ -223,7 +225,8 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
             state, mu_delta_make(apply->scratch, body->is_kept ? kept : body->xml,
                                  state->config_xml));
     }
-    mu_apply_writers_propose(apply, body->source);
+    mu_apply_writers_propose(apply, body->source, doc);
+    mu_doc_free(doc);
     state->is_config_waiting = false;
     mu_apply_ask_members(state, false);
 }

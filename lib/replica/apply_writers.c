@@ -15,7 +15,7 @@ doc_parse(struct mu_span xml)
 }
 
 static void
-change_record(struct mu_apply *apply, enum mu_change_source source)
+change_record(struct mu_apply *apply, enum mu_change_source source, const struct mu_doc *doc)
 {
     struct mu_state *state = apply->state;
     struct mu_writers *writers = &state->proposal.writers;
@@ -24,19 +24,21 @@ change_record(struct mu_apply *apply, enum mu_change_source source)
     const struct mu_cib_entries *before;
     struct mu_writers_row *rows;
     struct mu_doc *old_doc;
-    struct mu_doc *new_doc;
+    struct mu_doc *new_doc = NULL;
 
     if (writers->is_tracked) {
         mu_doc_cut(apply->scratch, &old_xml, &new_xml);
     }
     old_doc = doc_parse(old_xml);
-    new_doc = doc_parse(new_xml);
+    if (!doc || new_xml.data != state->proposal.xml.data) {
+        doc = new_doc = doc_parse(new_xml);
+    }
     before = mu_cib_entry_list(apply->scratch, old_doc);
     if (!writers->is_tracked) {
         *writers = mu_writers_assume(before);
     }
     state->proposal.author.writer =
-        mu_writers_record(writers, before, mu_cib_entry_list(apply->scratch, new_doc), source);
+        mu_writers_record(writers, before, mu_cib_entry_list(apply->scratch, doc), source);
     rows = mu_arena_new(state->arena, struct mu_writers_row, (size_t)writers->count + 1);
     writers->rows = memcpy(rows, writers->rows, writers->count * sizeof(*rows));
     mu_doc_free(old_doc);
@@ -44,7 +46,8 @@ change_record(struct mu_apply *apply, enum mu_change_source source)
 }
 
 void
-mu_apply_writers_propose(struct mu_apply *apply, enum mu_change_source source)
+mu_apply_writers_propose(struct mu_apply *apply, enum mu_change_source source,
+                         const struct mu_doc *doc)
 {
     struct mu_state *state = apply->state;
     struct mu_state_proposal *proposal = &state->proposal;
@@ -60,7 +63,8 @@ mu_apply_writers_propose(struct mu_apply *apply, enum mu_change_source source)
     if (proposal->kept.size == 0 &&
         (source != MU_SOURCE_FILE || !writers->is_tracked || writers->count > 0)) {
         change_record(apply,
-                      mu_revision_is_by_cluster(&proposal->author) ? MU_SOURCE_CLUSTER : source);
+                      mu_revision_is_by_cluster(&proposal->author) ? MU_SOURCE_CLUSTER : source,
+                      doc);
     }
 }
 

@@ -9,8 +9,9 @@
 
 #include "replica/apply.h"
 
-/* Sets the table and the writer of the state's new proposal. */
-void mu_apply_writers_propose(struct mu_apply *apply, enum mu_change_source source);
+/* Sets the table and the writer of the state's new proposal. 'doc' is its parsed text, or null. */
+void mu_apply_writers_propose(struct mu_apply *apply, enum mu_change_source source,
+                              const struct mu_doc *doc);
 
 /* Removes what needs MU_FEATURE_WRITERS from the state. */
 void mu_apply_writers_downgrade(struct mu_state *state);
