@@ -70,22 +70,29 @@ node_abridge(struct abridger *abridger, struct mu_status_node *node)
     node->resources_count = (uint32_t)histories.count;
 }
 
+static struct mu_status *
+status_copy(struct mu_arena *arena, const struct mu_status *status)
+{
+    struct mu_status *result = mu_arena_copy(arena, status, sizeof(*status));
+
+    result->nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
+    return result;
+}
+
 const struct mu_status *
 mu_acl_status_abridge(struct mu_arena *arena, const struct mu_status *status,
                       const struct mu_doc *cib, const struct mu_acl_user *user,
                       const char *resource)
 {
     struct abridger abridger = {.arena = arena, .resource = resource};
-    struct mu_status *result = mu_arena_copy(arena, status, sizeof(*status));
+    struct mu_status *result = status_copy(arena, status);
     struct mu_index named;
 
-    if (!mu_acl_list_named(arena, cib, user, "node_state lrm lrm_resources lrm_resource lrm_rsc_op",
-                           &named)) {
+    if (!mu_acl_list_named(arena, cib, user, MU_ACL_STATUS_TYPES, &named)) {
         return status;
     }
     mu_index_init(&abridger.ids, arena);
-    result->nodes =
-        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
     for (uint32_t i = 0; i < result->nodes_count; i++) {
         struct mu_status_node *node = &result->nodes[i];
 
@@ -95,4 +102,69 @@ mu_acl_status_abridge(struct mu_arena *arena, const struct mu_status *status,
         }
     }
     return result;
+}
+
+const struct mu_status *
+mu_acl_status_strip(struct mu_arena *arena, const struct mu_status *status)
+{
+    struct mu_status *result = status_copy(arena, status);
+
+    for (uint32_t i = 0; i < result->nodes_count; i++) {
+        result->nodes[i].resources_count = 0;
+    }
+    return result;
+}
+
+static void
+text_set(struct mu_doc_element *element, const char *name, const char *value)
+{
+    if (value && *value) {
+        mu_doc_set(element, name, value);
+    }
+}
+
+/* Has the text that has_same_text() compares. */
+static void
+history_add(struct mu_doc_element *parent, const struct mu_status_resource *history)
+{
+    struct mu_doc_element *resource = mu_doc_add(parent, "lrm_resource");
+
+    text_set(resource, "id", history->id);
+    text_set(resource, "class", history->class_name);
+    text_set(resource, "provider", history->provider);
+    text_set(resource, "type", history->type);
+    text_set(resource, "container", history->container);
+    for (uint32_t i = history->ops_count; i > 0; i--) {
+        const struct mu_status_op *op = &history->ops[i - 1];
+        struct mu_doc_element *element = mu_doc_add(resource, "lrm_rsc_op");
+
+        text_set(element, "id", op->id);
+        text_set(element, "operation", op->key.name);
+        text_set(element, "exit-reason", op->exit_reason);
+        text_set(element, "op-force-restart", op->restart_params);
+        text_set(element, "op-secure-params", op->private_params);
+        text_set(element, "migrate_source", op->migrate_source);
+        text_set(element, "migrate_target", op->migrate_target);
+    }
+}
+
+void
+mu_acl_status_add_histories(struct mu_doc_element *element, const struct mu_status *status)
+{
+    struct mu_doc_element *state = mu_doc_first(element);
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_status_node *node = &status->nodes[i];
+
+        if (node->is_seen && node->resources_count > 0) {
+            struct mu_doc_element *lrm = mu_doc_add(state, "lrm");
+            struct mu_doc_element *histories = mu_doc_add(lrm, "lrm_resources");
+
+            text_set(lrm, "id", node->id);
+            for (uint32_t k = 0; k < node->resources_count; k++) {
+                history_add(histories, &node->resources[k]);
+            }
+        }
+        state = node->is_seen ? mu_doc_next(state) : state;
+    }
 }

@@ -157,7 +157,9 @@ static bool
 status_add(struct mu_acl_view *view, const char *resource)
 {
     struct mu_arena *arena = &view->arena;
+    const struct mu_status *whole;
     const struct mu_status *status;
+    struct mu_doc_element *element;
     struct mu_text_buffer text;
     struct mu_span xml;
     struct mu_doc *doc;
@@ -165,20 +167,23 @@ status_add(struct mu_acl_view *view, const char *resource)
     if (view->is_frugal && mu_acl_weigh(arena, view->cib, &view->user) > FRUGAL_WEIGHT_MAX) {
         return false;
     }
-    status = mu_acl_status_abridge(arena, mu_state_make_status(view->state, arena), view->cib,
-                                   &view->user, resource);
+    whole = mu_state_make_status(view->state, arena);
+    status = mu_acl_status_abridge(arena, whole, view->cib, &view->user, resource);
     if (view->is_frugal && ops_count(status) > FRUGAL_OPS_MAX) {
         return false;
     }
     mu_text_buffer_init(&text, arena);
-    mu_cib_status_write(status, 0, &text);
+    mu_cib_status_write(status == whole ? status : mu_acl_status_strip(arena, status), 0, &text);
     xml = (struct mu_span){(const unsigned char *)text.data, text.length};
     if ((view->is_frugal && xml.size > FRUGAL_STATUS_SIZE_MAX) ||
         mu_doc_parse(xml, &doc, NULL) < 0) {
         return false;
     }
-    mu_doc_append(mu_doc_edit(view->cib, mu_doc_root(view->cib)),
-                  mu_doc_make_copy(view->cib, mu_doc_root(doc)));
+    element = mu_doc_make_copy(view->cib, mu_doc_root(doc));
+    mu_doc_append(mu_doc_edit(view->cib, mu_doc_root(view->cib)), element);
+    if (status != whole) {
+        mu_acl_status_add_histories(element, status);
+    }
     mu_doc_free(doc);
     return !view->is_frugal || mu_doc_pattern_supports(view->cib);
 }

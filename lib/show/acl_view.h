@@ -76,6 +76,11 @@ json_t *mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *eve
 char *mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,
                       bool is_event);
 
+/* As mu_acl_view_cut(), for the results of mu_show_cib_apart() in the state of 'view', which has a
+ * CIB. Edits 'rest', and returns the XML. */
+struct mu_span mu_acl_view_cut_cib(struct mu_acl_view *view, struct mu_arena *arena,
+                                   struct mu_span xml, json_t *rest);
+
 /* Puts back what stands as MU_NAMES_HIDDEN in the configuration that 'wish' brings: it
  * was read by somebody who may not see passwords, or comes from a report. -EINVAL with a
  * sentence when 'state' has no value for it. */

@@ -11,6 +11,7 @@
 #include "model/drain_mark.h"
 #include "model/names.h"
 #include "model/update_mark.h"
+#include "show/acl_history.h"
 #include "show/acl_view.h"
 #include "show/notes.h"
 
@@ -209,37 +210,44 @@ status_clean(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena
     }
 }
 
-/* A whole CIB in an answer. */
-static json_t *
-xml_clean(struct mu_acl_view *view, const json_t *xml)
+static struct mu_span
+xml_filter(const struct mu_acl_view *view, struct mu_arena *arena, struct mu_span xml)
 {
-    const struct mu_span span = {(const unsigned char *)json_string_value(xml),
-                                 json_string_length(xml)};
     struct mu_text_buffer text;
-    struct mu_arena arena;
     struct mu_doc *doc;
     struct mu_doc *seen;
-    json_t *result;
 
-    if (mu_doc_parse(span, &doc, NULL) < 0) {
-        return json_string("");
+    if (mu_doc_parse(xml, &doc, NULL) < 0) {
+        return (struct mu_span){(const unsigned char *)"", 0};
     }
-    mu_arena_init(&arena, ARENA_SIZE_MAX);
     /* A revision has another root, and is for those who may see all. */
     seen = mu_acl_filter(
-        mu_acl_make(&arena,
+        mu_acl_make(arena,
                     view->is_reader || !mu_doc_is(mu_doc_root(doc), "cib")
                         ? NULL
                         : view->cib,
                     doc, &view->user),
-        &arena);
-    mu_acl_partial_adapt_history(&arena, doc, seen);
-    status_clean(view, seen, &arena);
-    mu_text_buffer_init(&text, &arena);
+        arena);
+    mu_acl_partial_adapt_history(arena, doc, seen);
+    status_clean(view, seen, arena);
+    mu_text_buffer_init(&text, arena);
     mu_doc_write_pretty(mu_doc_root(seen), 0, &text);
-    result = json_stringn(text.data, text.length);
     mu_doc_free(seen);
     mu_doc_free(doc);
+    return (struct mu_span){(const unsigned char *)text.data, text.length};
+}
+
+/* A whole CIB in an answer. */
+static json_t *
+xml_clean(struct mu_acl_view *view, const json_t *xml)
+{
+    struct mu_span span = {(const unsigned char *)json_string_value(xml), json_string_length(xml)};
+    struct mu_arena arena;
+    json_t *result;
+
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    span = xml_filter(view, &arena, span);
+    result = json_stringn((const char *)span.data, span.size);
     mu_arena_done(&arena);
     return result;
 }
@@ -382,28 +390,52 @@ array_clean(const struct mu_acl_view *view, json_t *array, struct mu_arena *aren
     }
 }
 
+static void
+tree_clean(struct mu_acl_view *view, json_t *top, struct mu_arena *arena)
+{
+    part_vec left = {0};
+
+    mu_vec_add(arena, &left)->json = top;
+    while (left.count > 0) {
+        json_t *one = left.items[--left.count].json;
+
+        if (json_is_array(one)) {
+            array_clean(view, one, arena, &left);
+        } else {
+            object_clean(view, one, arena, &left);
+        }
+    }
+}
+
+struct mu_span
+mu_acl_view_cut_cib(struct mu_acl_view *view, struct mu_arena *arena, struct mu_span xml,
+                    json_t *rest)
+{
+    struct mu_acl_history history;
+
+    if (view->is_open && view->is_writer) {
+        return xml;
+    }
+    (void)json_object_set_new(rest, "xml", json_string("")); /* For the flags that describe it. */
+    tree_clean(view, rest, arena);
+    (void)json_object_del(rest, "xml");
+    history = mu_acl_history_fold(arena, view, xml);
+    xml = xml_filter(view, arena, history.folded);
+    return history.runs.count > 0 ? mu_acl_history_unfold(arena, &history, xml) : xml;
+}
+
 char *
 mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,
                 bool is_event)
 {
     json_t *answer = view->cib ? json_loadb(text, size, 0, NULL) : NULL;
-    part_vec left = {0};
     struct mu_arena arena;
     char *clean = NULL;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (answer && !(is_event && is_about_hidden(view, answer)) &&
         !is_hidden_event(view, json_object_get(answer, "result"))) {
-        mu_vec_add(&arena, &left)->json = answer;
-        while (left.count > 0) {
-            json_t *one = left.items[--left.count].json;
-
-            if (json_is_array(one)) {
-                array_clean(view, one, &arena, &left);
-            } else {
-                object_clean(view, one, &arena, &left);
-            }
-        }
+        tree_clean(view, answer, &arena);
         clean = json_dumps(answer, JSON_COMPACT);
     }
     mu_arena_done(&arena);
