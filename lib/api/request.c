@@ -6,6 +6,7 @@
 
 #include "api/request.h"
 #include "base/digest.h"
+#include "base/limits.h"
 #include "base/text.h"
 
 enum { DELAY_MS_MAX = 21 * 24 * 3600000 };
@@ -28,12 +29,15 @@ static const struct {
     {"survey", MU_REQUEST_NODE_QUERY, false},
 };
 
-/* Texts for the record stand in lines, on terminals. */
+/* Texts for the record stand in lines, on terminals. No record keeps a long one whole. */
 static const char *
 read_line(const json_t *wish, const char *name, struct mu_arena *scratch)
 {
     const char *text = json_string_value(json_object_get(wish, name));
 
+    if (text && strlen(text) > MU_VALUE_SIZE_MAX) {
+        text = mu_arena_strndup(scratch, text, MU_VALUE_SIZE_MAX);
+    }
     return text ? mu_arena_strdup(scratch,
                                   mu_text_clean(scratch, text, MU_TEXT_LINE))
                 : NULL;

@@ -5,10 +5,13 @@
 #include <string.h>
 
 #include "api/authorize.h"
+#include "api/node_query.h"
+#include "model/names.h"
 
 enum {
     CONFIG_SIZE_MAX = 128 << 10,
     PLANNED_SIZE_MAX = 32 << 10, /* Of a configuration for which the scheduler runs. */
+    FILTERED_SIZE_MAX = 64 << 10,
     PLANNED_PAIRS_MAX = 256,
     STATE_SIZE_MAX = 2 << 20,
     NODES_SIZE_MAX = 64 << 10, /* As JSON. */
@@ -25,8 +28,14 @@ mu_request_cost_applies_roles(const struct mu_state *state, const struct mu_api_
     /* A partial update by a restricted client is refused at once. */
     bool is_partial = json_string_length(json_object_get(request, "digest")) > 0 &&
                       json_integer_value(json_object_get(request, "head")) != 0;
+    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
 
-    return mu_authorize_find_scope(state, who) == MU_AUTHORIZE_BY_ROLES && !is_partial &&
+    /* A frugal view has shown that the rules are cheap for the configuration. */
+    if (scope != MU_AUTHORIZE_ALL && strcmp(kind->name, "cib") == 0) {
+        return !json_is_false(json_object_get(request, "status")) ||
+               state->config_xml.size > FILTERED_SIZE_MAX;
+    }
+    return scope == MU_AUTHORIZE_BY_ROLES && !is_partial &&
            (kind->is_change || (kind->cost != MU_COST_FIXED && kind->cost != MU_COST_NODES));
 }
 
@@ -121,6 +130,23 @@ config_screen(const struct mu_state *state, struct mu_span xml, struct mu_arena 
     return rc;
 }
 
+static bool
+has_document(const struct mu_request *change)
+{
+    struct mu_node_query query;
+    json_t *document;
+    bool is_object;
+
+    if (change->type != MU_REQUEST_NODE_QUERY ||
+        mu_node_query_parse(change->name, &query, NULL) < 0 || !query.text) {
+        return false;
+    }
+    document = json_loads(query.text, 0, NULL);
+    is_object = json_is_object(document);
+    json_decref(document);
+    return is_object;
+}
+
 int
 mu_request_cost_screen(const struct mu_state *state, json_t *request,
                        const struct mu_request *change, struct mu_arena *scratch,
@@ -129,10 +155,10 @@ mu_request_cost_screen(const struct mu_state *state, json_t *request,
     const char *key;
     json_t *value;
 
-    /* A CIB with a longer value cannot be parsed. A node query carries a document of its own. */
+    /* A CIB with a longer value cannot be parsed. mu_request_read() has shortened a message. */
     json_object_foreach(request, key, value) {
-        if (json_string_length(value) > MU_VALUE_SIZE_MAX && strcmp(key, "xml") != 0 &&
-            change->type != MU_REQUEST_NODE_QUERY) {
+        if (json_string_length(value) > MU_VALUE_SIZE_MAX &&
+            !mu_names_is_among(key, "xml message program") && !has_document(change)) {
             mu_errbuf_set(err, "invalid value for field \"%s\": expected at most %d bytes", key,
                           MU_VALUE_SIZE_MAX);
             return -E2BIG;

@@ -17,8 +17,8 @@
 /* The largest JSON text that is cheap to parse or to filter. */
 enum { MU_REQUEST_COST_TEXT_SIZE_MAX = 32 << 10 };
 
-/* Returns whether a request applies the roles of 'who' to more than the present CIB, which is never
- * cheap. */
+/* Returns whether a request applies the roles of 'who' or the masking of secrets to more than a
+ * small present configuration, which is never cheap. */
 bool mu_request_cost_applies_roles(const struct mu_state *state,
                                    const struct mu_api_credentials *who,
                                    const struct mu_request_kind *kind, const json_t *request);
