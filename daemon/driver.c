@@ -34,6 +34,7 @@
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
 #include "daemon/services/guard_link.h"
+#include "daemon/services/host_info.h"
 #include "daemon/services/node_reply.h"
 #include "daemon/services/notify.h"
 #include "daemon/services/pcmk_files.h"
@@ -149,7 +150,7 @@ node_query_send(struct mu_driver *driver, uint64_t client, const struct mu_node_
     struct mu_arena arena;
     uint64_t number;
 
-    mu_arena_init(&arena, 1 << 20);
+    mu_arena_init(&arena, SIZE_MAX / 2); /* The table of drill results has no limit. */
     request.name = mu_node_query_format(query, &arena);
     number = api_submit(driver, &request);
     mu_arena_done(&arena);
@@ -194,11 +195,7 @@ node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *q
     const struct mu_node_reply_context context = {
         .node = own_name(driver),
         .state = state,
-        .host = {.config = state->config,
-                 .exec = mu_exec_get_config(driver->exec),
-                 .state_folder = driver->config.settings->state_folder,
-                 .node_id = driver->node_id,
-                 .wall_ms = mu_clock_wall_ms()},
+        .node_id = driver->node_id,
         .api = driver->api,
         .jobs = driver->jobs,
         .transfers = driver->transfers,
@@ -483,32 +480,47 @@ on_client_gone(void *context, uint64_t client)
 /* ---- What the api asks for ----------------------------------------------- */
 
 static void
-api_respond(void *context, uint64_t client, const char *json, size_t size)
+frame_send(const struct mu_driver *driver, uint64_t client, enum mu_frame_kind kind,
+           struct mu_mapping_text text)
 {
-    struct mu_driver *driver = context;
-
-    if (!mu_asks_send(driver->asks, client, MU_FRAME_RESPONSE, json, size)) {
-        mu_ipc_send(driver->ipc, client, MU_FRAME_RESPONSE, json, size);
+    if (!mu_asks_send(driver->asks, client, kind, text)) {
+        mu_ipc_send_mapped(driver->ipc, client, kind, text);
     }
+}
+
+static void
+api_respond(void *context, uint64_t client, struct mu_mapping_text json)
+{
+    frame_send(context, client, MU_FRAME_RESPONSE, json);
 }
 
 static void
 api_notify(void *context, uint64_t client, const char *json, size_t size)
 {
-    struct mu_driver *driver = context;
-
-    if (!mu_asks_send(driver->asks, client, MU_FRAME_EVENT, json, size)) {
-        mu_ipc_send(driver->ipc, client, MU_FRAME_EVENT, json, size);
-    }
+    frame_send(context, client, MU_FRAME_EVENT, (struct mu_mapping_text){json, size, NULL});
 }
 
-/* A client on a remote node is left to its own timeout. */
 static void
 api_disconnect(void *context, uint64_t client, const char *cause)
 {
     const struct mu_driver *driver = context;
 
-    mu_ipc_disconnect(driver->ipc, client, cause);
+    if (!mu_asks_disconnect(driver->asks, client)) {
+        mu_ipc_disconnect(driver->ipc, client, cause);
+    }
+}
+
+static char *
+api_host_info(void *context)
+{
+    const struct mu_driver *driver = context;
+
+    return mu_host_info_make(
+        &(struct mu_host_info_context){.config = mu_core_get_state(driver->core)->config,
+                                       .exec = mu_exec_get_config(driver->exec),
+                                       .state_folder = driver->config.settings->state_folder,
+                                       .node_id = driver->node_id,
+                                       .wall_ms = mu_clock_wall_ms()});
 }
 
 static uint64_t
@@ -782,6 +794,8 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .disconnect = api_disconnect,
         .respond = api_respond,
         .notify = api_notify,
+        .host_info = api_host_info,
+        .node_reply = node_reply_send,
         .submit = api_submit,
         .job = api_job,
         .job_output = api_job_output,

@@ -7,11 +7,11 @@
 #include "daemon/api/api.h"
 
 static void
-respond(void *context, uint64_t client, const char *json, size_t size)
+respond(void *context, uint64_t client, struct mu_mapping_text json)
 {
     (void)context;
     (void)client;
-    printf("%.*s\n", (int)size, json);
+    printf("%.*s\n", (int)json.size, json.data);
 }
 
 static const struct mu_core *

@@ -159,6 +159,16 @@ class RemoteInput(LabTest):
                          "red\n")
         self.assertEqual(self.lab.cluster("remote1")["local"], "remote1")
 
+    def test_a_large_response_arrives_whole(self):
+        self.wait_promoted()
+        values = {name: name.join(map(str, range(20000))) for name in "abcdef"}
+        for name, value in values.items():
+            self.lab.run("node1", f"{HELPERS}/attrd_updater", "-n", name, "-U", value)
+            self.addCleanup(self.lab.run, "node1", f"{HELPERS}/attrd_updater", "-n", name, "-D")
+        for node in ("remote1", "remote1", "node1", "node1"):
+            text = self.lab.run(node, f"{HELPERS}/cibadmin", "-Q").stdout
+            self.assertTrue(all(value in text for value in values.values()), node)
+
     def test_a_remote_node_changes_nothing_else_and_reads_no_secret(self):
         self.wait_promoted()
         for words, text in (

@@ -2,6 +2,7 @@
 /* Expensive requests run in workers, and the shortcuts for ACLs change no result. */
 
 #include <check.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include "api/recorded.h"
 #include "daemon/api/api_private.h"
 #include "node/core_private.h"
+#include "show/acl_history.h"
 #include "sys/loop.h"
 
 #define ASK(name, fields) "{\"request\": \"" name "\"" fields "}"
@@ -19,6 +21,10 @@
 #define READ_ALL XPATH("all", "read", "/cib")
 #define WRITE_ALL XPATH("all", "write", "/cib")
 #define HIDE_R2 RULE("p", "deny", "reference='r2'")
+#define SECRET \
+    "<instance_attributes id='i'><nvpair id='s' name='passwd' value='swordfish'/>" \
+    "</instance_attributes>"
+#define CLEANUP ASK("cleanup", ", \"resource\": \"r1\", \"node\": \"n4\"")
 
 enum { NODES = 16, RESOURCES = 20 };
 
@@ -34,6 +40,7 @@ static struct mu_api *api;
 static struct mu_api *direct; /* Has no workers. */
 static struct mu_text_buffer output;
 static unsigned awaited;
+static bool was_mapped;
 static uint64_t last_client;
 
 static void
@@ -45,6 +52,27 @@ on_output(void *context, uint64_t client, const char *json, size_t size)
     if (awaited > 0 && --awaited == 0) {
         mu_loop_stop(loop);
     }
+}
+
+static void
+on_response(void *context, uint64_t client, struct mu_mapping_text json)
+{
+    was_mapped = json.mapping != NULL;
+    on_output(context, client, json.data, json.size);
+}
+
+static char *
+on_host_info(void *context)
+{
+    (void)context;
+    return strdup(mu_api_worker_is_available(api) ? "daemon" : "worker");
+}
+
+static void
+on_node_reply(void *context, const struct mu_effect_node_query *query, const char *text)
+{
+    text = mu_text_make(&arena, "%s %d %s;", query->node, (int)query->request, text);
+    on_output(context, 0, text, strlen(text));
 }
 
 static uint64_t
@@ -97,12 +125,15 @@ configure(const char *rules)
                              "<nvpair id='m' name='maintenance-mode' value='true'/>"
                              "</cluster_property_set></crm_config><nodes/><resources>");
     for (int i = 0; i < RESOURCES; i++) {
-        mu_text_buffer_add(&xml, "<primitive id='r%d' class='ocf' provider='a' type='b'/>", i);
+        mu_text_buffer_add(&xml,
+                           "<primitive id='r%d' class='ocf' provider='a' type='b'>%s</primitive>",
+                           i, i == 6 ? SECRET : "");
     }
     mu_text_buffer_add(&xml,
                        "</resources><constraints/><acls><acl_role id='role'>%s</acl_role>"
                        "<acl_role id='whole'>%s</acl_role>"
                        "<acl_target id='olga'><role id='role'/></acl_target>"
+                       "<acl_group id='staff'><role id='role'/></acl_group>"
                        "<acl_target id='twin'><role id='role'/><role id='whole'/></acl_target>"
                        "</acls></configuration>",
                        rules, XPATH("none", "read", "/cib[2]"));
@@ -135,9 +166,10 @@ node_add(uint32_t id)
 static void
 setup(void)
 {
-    struct mu_api_host host = {.respond = on_output, .notify = on_output, .submit = on_submit,
+    struct mu_api_host host = {.respond = on_response, .notify = on_output, .submit = on_submit,
                                .replay = on_replay, .core = on_core, .wall_ms = on_clock,
-                               .trouble = on_trouble};
+                               .trouble = on_trouble, .host_info = on_host_info,
+                               .node_reply = on_node_reply};
 
     mu_arena_init(&arena, 1 << 28);
     host.context = core = mu_core_new();
@@ -250,6 +282,19 @@ START_TEST(a_large_invalid_change_does_not_reach_the_cluster)
 
     ck_assert_ptr_nonnull(strstr(ask_worker(&root, xml), "\"error\""));
     ck_assert_ptr_nonnull(strstr(ask_worker(&root, name), "at most"));
+    name = mu_text_make(&arena, ASK("survey", ", \"name\": \"drill-results [%300000s]\""), "");
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, name), "at most"));
+}
+END_TEST
+
+START_TEST(a_long_message_or_query_is_accepted)
+{
+    const char *message = mu_text_make(&arena, ASK("cleanup", ", \"message\": \"%300000s\""), "");
+    const char *query =
+        mu_text_make(&arena, ASK("survey", ", \"name\": \"drill-results {%300000s}\""), "");
+
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, message), "submitted"));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, query), "submitted"));
 }
 END_TEST
 
@@ -314,6 +359,92 @@ START_TEST(a_busy_user_delays_no_other)
 }
 END_TEST
 
+START_TEST(two_busy_users_delay_no_third)
+{
+    const struct mu_api_credentials third = {.uid = 3, .user = "third", .groups = "staff\n"};
+
+    configure(READ_ALL);
+    for (int i = 0; i < 8; i++) {
+        (void)ask(api, i % 2 ? &twin : &olga, replay_make(0));
+    }
+    ck_assert_ptr_nonnull(strstr(ask_worker(&third, ASK("status", "")), "\"r2\""));
+}
+END_TEST
+
+START_TEST(a_change_is_authorized_again_under_a_new_configuration)
+{
+    (void)ask(api, &twin, CLEANUP);
+    configure(WRITE_ALL);
+    ck_assert_str_eq(await(1), "submitted n4 r1 0");
+    (void)ask(api, &twin, CLEANUP);
+    configure(READ_ALL);
+    ck_assert_ptr_nonnull(strstr(await(1), "permission denied"));
+}
+END_TEST
+
+START_TEST(changes_outlast_their_clients_in_order)
+{
+    for (int i = 1; i <= 4; i++) {
+        char groups[] = "staff\n";
+        const struct mu_api_credentials who = {
+            .uid = 3, .user = "third", .may_change = true, .groups = groups};
+
+        (void)ask(api, &who, mu_text_make(&arena, ASK("cleanup", ", \"node\": \"n%d\""), i));
+        mu_api_client_gone(api, last_client);
+        explicit_bzero(groups, sizeof(groups));
+    }
+    ck_assert_str_eq(await(4), "submitted n1  0submitted n2  0submitted n3  0submitted n4  0");
+    ck_assert_ptr_null(mu_api_access_find(api->access, last_client));
+    ck_assert_uint_eq(api->waiters_count, 0);
+}
+END_TEST
+
+START_TEST(a_response_follows_earlier_events)
+{
+    const char *version = ASK("version", "");
+
+    (void)ask_worker(&twin, ASK("events", ""));
+    mu_text_buffer_init(&output, &arena);
+    mu_api_access_notify(api, last_client, "[1]", 3);
+    mu_api_access_tell(api, last_client, json_true());
+    mu_api_request(api, last_client, &twin, version, strlen(version));
+    ck_assert_ptr_nonnull(strstr(await(3), "[1]{\"result\":true}{\"result\":{\"program\""));
+}
+END_TEST
+
+static unsigned forks_count;
+
+static void
+fork_count(void)
+{
+    forks_count++;
+}
+
+START_TEST(waiting_requests_share_one_response_without_a_copy)
+{
+    ck_assert_int_eq(pthread_atfork(fork_count, NULL, NULL), 0);
+    for (int i = 0; i < 20; i++) {
+        (void)ask(api, &olga, ASK("cib", ""));
+    }
+    ck_assert_ptr_null(strstr(await(20), "id=\\\"r2\\\""));
+    ck_assert_uint_le(forks_count, 3);
+    ck_assert(was_mapped);
+    ck_assert_ptr_null(strstr(ask_worker(&olga, ASK("status", "")), "<cib"));
+    ck_assert_ptr_nonnull(strstr(ask_worker(&root, ASK("cib", "")), "id=\\\"r2\\\""));
+    configure(HIDE_R2);
+    ck_assert_ptr_nonnull(strstr(ask_worker(&olga, ASK("cib", "")), "permission denied"));
+}
+END_TEST
+
+START_TEST(a_worker_examines_the_host)
+{
+    mu_text_buffer_init(&output, &arena);
+    mu_api_query_host(api, &(struct mu_effect_node_query){.node = "n1", .request = 7});
+    mu_api_query_host(api, &(struct mu_effect_node_query){.node = "n2", .request = 8});
+    ck_assert_str_eq(await(2), "n1 7 worker;n2 8 worker;");
+}
+END_TEST
+
 static const struct {
     const char *rules;
     bool is_abridged;
@@ -326,6 +457,10 @@ static const struct {
     {WRITE_ALL RULE("p", "deny", "reference='1'"), true},
     {XPATH("p", "read", "/cib/configuration"), true},
     {XPATH("p", "read", "//lrm"), true},
+    {READ_ALL XPATH("p", "deny", "//primitive[@id='r2']"), true},
+    {READ_ALL XPATH("p", "deny", "//lrm_resource[@id='r4']/*"), true},
+    {READ_ALL XPATH("p", "deny", "//node_state[@uname='n8']"), true},
+    {RULE("p", "read", "reference='r5'"), true},
     {READ_ALL XPATH("p", "deny", "//lrm_rsc_op[@rc-code='0']"), false},
     {READ_ALL XPATH("p", "deny", "//node_state[4]//lrm_resource"), false},
     {READ_ALL RULE("p", "deny", "object-type='lrm_rsc_op' attribute='exit-reason'"), false},
@@ -370,6 +505,31 @@ START_TEST(an_abridged_status_gives_the_same_access)
 }
 END_TEST
 
+START_TEST(folded_histories_give_the_same_cib)
+{
+    const char *request = _i % 2 ? ASK("cib", "") : ASK("cib", ", \"status\": false");
+    const char *whole;
+    char *expected;
+
+    configure(roles[_i / 2].rules);
+    whole = ask(direct, &root, request);
+    expected =
+        mu_acl_view_cut(mu_api_access_client(direct, &twin).view, whole, strlen(whole), false);
+    ck_assert_int_eq(strcmp(ask(direct, &olga, request), expected), 0);
+    free(expected);
+}
+END_TEST
+
+START_TEST(most_histories_bypass_the_filter)
+{
+    const struct mu_acl_view *view = mu_api_access_client(direct, &olga).view;
+    struct mu_span xml = {0};
+
+    json_decref(mu_show_cib_apart(mu_api_sight_look(direct), true, &arena, &xml));
+    ck_assert_uint_lt(mu_acl_history_fold(&arena, view, xml).folded.size, xml.size / 4);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -389,6 +549,15 @@ main(void)
     tcase_add_test(tcase, a_failed_worker_is_reported);
     tcase_add_test(tcase, a_busy_user_delays_no_other);
     tcase_add_loop_test(tcase, an_abridged_status_gives_the_same_access, 0, COUNT(roles));
+    tcase_add_test(tcase, two_busy_users_delay_no_third);
+    tcase_add_test(tcase, a_change_is_authorized_again_under_a_new_configuration);
+    tcase_add_test(tcase, changes_outlast_their_clients_in_order);
+    tcase_add_test(tcase, a_response_follows_earlier_events);
+    tcase_add_test(tcase, waiting_requests_share_one_response_without_a_copy);
+    tcase_add_test(tcase, a_worker_examines_the_host);
+    tcase_add_test(tcase, most_histories_bypass_the_filter);
+    tcase_add_loop_test(tcase, folded_histories_give_the_same_cib, 0, 2 * COUNT(roles));
+    tcase_add_test(tcase, a_long_message_or_query_is_accepted);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -215,28 +215,59 @@ request_run(struct mu_api *api, const struct mu_api_task *task)
 
 /* Returns false, without a response, if the request is too expensive for the event loop. */
 static bool
-answer_cheaply(struct mu_api *api, const struct mu_api_call *call)
+answer_cheaply(struct mu_api *api, const struct mu_api_call *call,
+               const struct mu_request_kind *kind)
 {
     const struct mu_state *state = mu_api_state(api);
-    const struct mu_request_kind *kind = NULL;
+    bool is_cheap = mu_request_cost_is_cheap(state, kind, call->request);
 
-    if (mu_request_kind_find(call->request, &kind, &(struct mu_errbuf){.text = ""}) == 0) {
-        bool is_cheap = mu_request_cost_is_cheap(state, kind, call->request);
-
-        if (is_cheap && strcmp(kind->name, "status") == 0) {
-            mu_api_sight_refresh(api); /* A worker's verdict would be lost with the worker. */
-            is_cheap = !state || state->config_index - api->origins.index <= REVISIONS_UNREAD_MAX;
-        }
-        if (mu_api_cache_respond(api, call, kind)) {
-            return true;
-        }
-        if (!(kind->is_open || mu_api_access_prepare(api, call->credentials)) || !is_cheap ||
-            mu_request_cost_applies_roles(state, call->credentials, kind, call->request)) {
-            return false;
-        }
+    if (is_cheap && strcmp(kind->name, "status") == 0) {
+        mu_api_sight_refresh(api); /* A worker's verdict would be lost with the worker. */
+        is_cheap = !state || state->config_index - api->origins.index <= REVISIONS_UNREAD_MAX;
+    }
+    if (mu_api_cache_respond(api, call, kind)) {
+        return true;
+    }
+    if (!(kind->is_open || mu_api_access_prepare(api, call->credentials)) || !is_cheap ||
+        mu_request_cost_applies_roles(state, call->credentials, kind, call->request)) {
+        return false;
     }
     answer_request(api, call);
     return true;
+}
+
+/* Returns false, and the work for a worker, if the request is too expensive. */
+static bool
+request_try(struct mu_api *api, const struct mu_api_task *task, enum mu_api_work *ret_work)
+{
+    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+    const struct mu_request_kind *kind = NULL;
+    bool is_answered = true;
+    json_t *request;
+
+    *ret_work = MU_API_WORK_CHANGE;
+    if (task->text_size > MU_REQUEST_COST_TEXT_SIZE_MAX) {
+        return false;
+    }
+    request = json_loadb(task->text, task->text_size, JSON_REJECT_DUPLICATES, NULL);
+    if (mu_request_kind_find(request, &kind, &(struct mu_errbuf){.text = ""}) < 0) {
+        request_run(api, task);
+    } else {
+        *ret_work = kind->is_change || kind->is_work ? MU_API_WORK_CHANGE : MU_API_WORK_REQUEST;
+        is_answered = !mu_api_worker_has_output(api, task->client) &&
+                      answer_cheaply(api, &(struct mu_api_call){task->client, who, request}, kind);
+    }
+    json_decref(request);
+    return is_answered;
+}
+
+bool
+mu_api_answer_cheaply(struct mu_api *api, const struct mu_api_task *task)
+{
+    enum mu_api_work work;
+
+    mu_arena_reset(&api->scratch);
+    return request_try(api, task, &work);
 }
 
 void
@@ -245,20 +276,17 @@ mu_api_request(struct mu_api *api, uint64_t client,
                size_t size)
 {
     const struct mu_api_task task = {request_run, client, NULL, 0, json, size};
-    bool is_small = size <= MU_REQUEST_COST_TEXT_SIZE_MAX;
-    json_t *request = is_small ? json_loadb(json, size, JSON_REJECT_DUPLICATES, NULL) : NULL;
+    enum mu_api_work work;
 
     mu_assert(credentials);
     mu_arena_reset(&api->scratch);
     if (!mu_api_access_remember(api->access, client, credentials)) {
         mu_api_access_refuse(api, client, -ENOMEM, "out of memory");
-    } else if (!mu_api_worker_is_available(api) || (is_small && !json_is_object(request))) {
+    } else if (!mu_api_worker_is_available(api)) {
         request_run(api, &task);
-    } else if (!is_small ||
-               !answer_cheaply(api, &(struct mu_api_call){client, credentials, request})) {
-        mu_api_worker_add(api, &task, api->job_search ? MU_API_WORK_RESUMED : MU_API_WORK_REQUEST);
+    } else if (!request_try(api, &task, &work)) {
+        mu_api_worker_add(api, &task, work);
     }
-    json_decref(request);
 }
 
 static void
@@ -271,8 +299,9 @@ waiter_remove(struct mu_api *api, uint32_t index)
 void
 mu_api_client_gone(struct mu_api *api, uint64_t client)
 {
-    mu_api_worker_cancel(api, client);
-    mu_api_access_forget(api->access, client);
+    if (mu_api_worker_cancel(api, client)) {
+        mu_api_access_forget(api->access, client);
+    }
     mu_api_job_client_gone(api, client);
     for (uint32_t i = api->waiters_count; i > 0; i--) {
         if (api->waiters[i - 1].client == client) {
@@ -365,6 +394,48 @@ mu_api_missed(const struct mu_api *api, const char *since)
 
     json_decref(answer);
     return text;
+}
+
+struct host_query {
+    uint64_t request;
+    char node[MU_NAME_SIZE_MAX];
+};
+
+static void
+host_info_send(struct mu_api *api, const struct mu_api_task *task)
+{
+    const struct host_query *query = task->data;
+
+    api->host.node_reply(
+        api->host.context,
+        &(struct mu_effect_node_query){.node = query->node, .request = query->request}, task->text);
+}
+
+static void
+host_info_collect(struct mu_api *api, const struct mu_api_task *task)
+{
+    char *text = api->host_info ? api->host_info : api->host.host_info(api->host.context);
+
+    if (text) {
+        mu_api_worker_apply(api, &(struct mu_api_task){host_info_send, task->client, task->data,
+                                                       task->data_size, text, strlen(text)});
+    }
+    if (api->frozen_ms) {
+        api->host_info = text;
+    } else {
+        free(text);
+    }
+}
+
+void
+mu_api_query_host(struct mu_api *api, const struct mu_effect_node_query *query)
+{
+    struct host_query data = {.request = query->request};
+    const struct mu_api_task task = {
+        host_info_collect, MU_API_WORKER_PEERS, &data, sizeof(data), NULL, 0};
+
+    mu_text_format(data.node, sizeof(data.node), "%s", query->node);
+    mu_api_worker_add(api, &task, MU_API_WORK_OUTPUT);
 }
 
 /* Keeps each of 'items' for the next daemon; takes the reference. */

@@ -24,6 +24,7 @@
 #include "node/core.h"
 #include "node/effect.h"
 #include "node/event.h"
+#include "sys/mapping.h"
 
 struct mu_job_search;
 struct mu_loop;
@@ -39,9 +40,8 @@ struct mu_api_host {
     /* Closes the connection to 'client'; 'cause' is a constant. Required with 'loop'. */
     void (*disconnect)(void *context, uint64_t client, const char *cause);
 
-    /* Queues a response to 'client'; 'json' is copied. */
-    void (*respond)(void *context, uint64_t client, const char *json,
-                    size_t size);
+    /* Queues a response to 'client'; 'json' is borrowed. */
+    void (*respond)(void *context, uint64_t client, struct mu_mapping_text json);
 
     /* Queues an event to 'client'; 'json' is copied. */
     void (*notify)(void *context, uint64_t client, const char *json,
@@ -61,6 +61,12 @@ struct mu_api_host {
     /* Searches the job archives; mu_api_job_found() brings the answer. Returns false if too
      * many searches are in progress. May be left out. */
     bool (*job_search)(void *context, const struct mu_job_search *search);
+
+    /* Returns the reply to the query HOST_INFO on the heap, or null. It runs in a worker. */
+    char *(*host_info)(void *context);
+
+    /* Sends 'text' as the reply to 'query'. */
+    void (*node_reply)(void *context, const struct mu_effect_node_query *query, const char *text);
 
     /* The node's core, for reading. */
     const struct mu_core *(*core)(void *context);
@@ -128,7 +134,8 @@ void mu_api_request(struct mu_api *api, uint64_t client,
                     const struct mu_api_credentials *credentials,
                     const char *json, size_t size);
 
-/* The client's connection is closed: forget what it waits for. */
+/* The client's connection is closed: forget what it waits for. A change that it has sent
+ * is still made. */
 void mu_api_client_gone(struct mu_api *api, uint64_t client);
 
 /* The core has answered a request that was submitted. */
@@ -136,6 +143,9 @@ void mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply);
 
 /* A node has answered a survey that was submitted: its client is told. */
 void mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts);
+
+/* Replies to the query HOST_INFO from a worker, which examines every agent and unit. */
+void mu_api_query_host(struct mu_api *api, const struct mu_effect_node_query *query);
 
 /* A search of the job archives has finished. */
 void mu_api_job_found(struct mu_api *api, struct mu_job_search *search);

@@ -13,6 +13,7 @@
 struct client {
     uint64_t id;
     struct mu_api_credentials credentials;
+    char *groups; /* Of 'credentials', which can outlast the connection; on the heap. */
 };
 
 struct mu_api_access {
@@ -38,6 +39,9 @@ mu_api_access_free(struct mu_api_access *access)
 {
     if (access) {
         mu_acl_view_done(&access->view);
+        for (uint32_t i = 0; i < access->clients_count; i++) {
+            free(access->clients[i].groups);
+        }
         free(access->clients);
         free(access);
     }
@@ -48,7 +52,9 @@ mu_api_access_forget(struct mu_api_access *access, uint64_t client)
 {
     for (uint32_t i = access->clients_count; i > 0; i--) {
         if (access->clients[i - 1].id == client) {
+            free(access->clients[i - 1].groups);
             access->clients[i - 1] = access->clients[--access->clients_count];
+            return;
         }
     }
 }
@@ -68,6 +74,8 @@ bool
 mu_api_access_remember(struct mu_api_access *access, uint64_t client,
                        const struct mu_api_credentials *credentials)
 {
+    struct client added = {.id = client, .credentials = *credentials};
+
     if (mu_api_access_find(access, client)) {
         return true;
     }
@@ -82,8 +90,12 @@ mu_api_access_remember(struct mu_api_access *access, uint64_t client,
         access->clients = grown;
         access->clients_capacity = capacity;
     }
-    access->clients[access->clients_count++] =
-        (struct client){.id = client, .credentials = *credentials};
+    added.groups = strdup(credentials->groups ? credentials->groups : "");
+    if (!added.groups) {
+        return false;
+    }
+    added.credentials.groups = added.groups;
+    access->clients[access->clients_count++] = added;
     return true;
 }
 
@@ -112,7 +124,30 @@ mu_api_access_prepare(struct mu_api *api, const struct mu_api_credentials *who)
 static void
 response_send(struct mu_api *api, const struct mu_api_task *task)
 {
-    api->host.respond(api->host.context, task->client, task->text, task->text_size);
+    api->host.respond(api->host.context, task->client,
+                      (struct mu_mapping_text){task->text, task->text_size,
+                                               mu_api_worker_find_mapping(api, task->text)});
+}
+
+static void
+response_forward(struct mu_api *api, const struct mu_api_task *task)
+{
+    struct mu_api_task result = *task;
+
+    result.function = response_send;
+    mu_api_worker_apply(api, &result);
+}
+
+void
+mu_api_access_send(struct mu_api *api, uint64_t client, const char *text, size_t size)
+{
+    const struct mu_api_task task = {response_forward, client, NULL, 0, text, size};
+
+    if (mu_api_worker_is_available(api) && mu_api_worker_has_output(api, client)) {
+        mu_api_worker_add(api, &task, MU_API_WORK_OUTPUT);
+    } else {
+        response_forward(api, &task);
+    }
 }
 
 static void
@@ -128,8 +163,7 @@ send_open(struct mu_api *api, uint64_t client, json_t *answer)
     char *json = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
 
     if (json) {
-        mu_api_worker_apply(
-            api, &(struct mu_api_task){response_send, client, NULL, 0, json, strlen(json)});
+        mu_api_access_send(api, client, json, strlen(json));
     } else {
         mu_api_access_respond(api, client, "{}", 2);
     }

@@ -279,14 +279,42 @@ configuration_tell(struct mu_api *api, uint64_t client, const struct mu_sight *s
     free(text);
 }
 
+/* Filters the XML before it is encoded as JSON. */
+static void
+cib_filter(struct mu_api *api, const struct mu_api_call *call, struct mu_acl_view *view,
+           bool with_status)
+{
+    const struct mu_sight *sight = with_status ? mu_api_sight_look(api) : &api->sight;
+    struct mu_span xml = {0};
+    json_t *rest = mu_show_cib_apart(sight, with_status, &api->scratch, &xml);
+    size_t size;
+    char *text;
+
+    xml = mu_acl_view_cut_cib(view, &api->scratch, xml, rest);
+    text = mu_response_with_xml(xml, rest, &size);
+    if (!text) {
+        mu_api_respond(api, call->client, NULL);
+        return;
+    }
+    mu_api_access_send(api, call->client, text, size);
+    if (with_status) {
+        mu_api_cache_keep_cib(api, call->credentials, text);
+    } else {
+        free(text);
+    }
+}
+
 static void
 answer_cib(struct mu_api *api, const struct mu_api_call *call)
 {
     bool with_status = !json_is_false(json_object_get(call->request, "status"));
+    struct mu_acl_view *view = mu_api_access_client(api, call->credentials).view;
     const struct mu_sight *sight = mu_api_sight_facts(api);
 
     if (!sight->state || (!sight->state->config && sight->phase != MU_CORE_ACTIVE)) {
         mu_api_respond_not_ready(api, call->client);
+    } else if (view && view->cib) {
+        cib_filter(api, call, view, with_status);
     } else if (with_status) {
         mu_api_respond_text(api, call->client, mu_api_cache_cib);
     } else {

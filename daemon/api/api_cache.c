@@ -14,7 +14,6 @@
 #include "replica/job_trouble.h"
 
 enum { SECONDS_LENGTH = 10 }; /* Digits of the seconds since 1970. */
-enum { SHARED_SIZE_MAX = 8 << 20 }; /* The daemon copies no larger text from a worker. */
 
 /* What stands before the time. */
 static const char status_head[] = "{\"result\":{\"now\":\"";
@@ -42,6 +41,7 @@ is_good(const struct mu_api *api, const struct mu_api_cache *cache)
            cache->phase == sight->phase &&
            cache->coordinator == sight->coordinator &&
            cache->is_idle == sight->is_idle && cache->time_at > 0 &&
+           cache->time_at + MU_TIME_SIZE <= MU_MAPPING_HEAD_SIZE &&
            cache->size > cache->time_at + MU_TIME_SIZE;
 }
 
@@ -56,13 +56,25 @@ reuse(struct mu_api *api, enum mu_api_cache_slot slot)
     if (!is_good(api, cache)) {
         return NULL;
     }
-    if (slot == MU_API_CACHE_CIB) {
+    if (cache->is_cib) {
         mu_text_format(now, sizeof(now), "%0*" PRId64, SECONDS_LENGTH, sight->wall_ms / 1000);
     } else {
         mu_time_format(sight->wall_ms, now);
     }
     memcpy(cache->text + cache->time_at, now, strlen(now));
     return cache->text;
+}
+
+static void
+text_release(struct mu_api_cache *cache)
+{
+    if (cache->mapping) {
+        mu_mapping_unref(cache->mapping);
+    } else {
+        free(cache->text);
+    }
+    cache->mapping = NULL;
+    cache->text = NULL;
 }
 
 struct entry {
@@ -77,9 +89,10 @@ entry_adopt(struct mu_api *api, const struct mu_api_task *task)
     struct mu_api_cache *cache = &api->caches[entry->slot];
 
     if (entry->cache.changes_count == api->changes_count) {
-        free(cache->text);
+        text_release(cache);
         *cache = entry->cache;
-        cache->text = strdup(task->text);
+        cache->mapping = mu_mapping_ref(mu_api_worker_find_mapping(api, task->text));
+        cache->text = cache->mapping->data + (task->text - cache->mapping->data);
     }
 }
 
@@ -87,26 +100,28 @@ entry_adopt(struct mu_api *api, const struct mu_api_task *task)
 static void
 store(struct mu_api *api, enum mu_api_cache_slot slot, struct mu_api_cache cache)
 {
-    const char *head = slot == MU_API_CACHE_CIB ? cib_head : status_head;
+    const char *head = cache.is_cib ? cib_head : status_head;
     const char *at = cache.text ? strstr(cache.text, head) : NULL;
 
     cache.time_at = at ? (size_t)(at - cache.text) + strlen(head) : 0;
     cache.size = cache.text ? strlen(cache.text) : 0;
-    free(api->caches[slot].text);
+    cache.mapping = NULL;
+    text_release(&api->caches[slot]);
     api->caches[slot] = cache;
-    if (api->frozen_ms && at && cache.size <= SHARED_SIZE_MAX) {
+    if (api->frozen_ms && at) {
         mu_api_worker_apply(api, &(struct mu_api_task){entry_adopt, 0, &(struct entry){slot, cache},
                                                        sizeof(struct entry), cache.text,
                                                        cache.size});
     }
 }
 
-/* Keeps 'text', which was made of the present sight. Without a plan it is used only once. */
-static void
-fill(struct mu_api *api, enum mu_api_cache_slot slot, char *text)
+/* For 'text', which was made of the present sight. Without a plan it is used only once. */
+static struct mu_api_cache
+cache_make(struct mu_api *api, bool is_cib, char *text)
 {
     const struct mu_sight *sight = &api->sight;
     struct mu_api_cache cache = {.text = text,
+                                 .is_cib = is_cib,
                                  .changes_count = api->changes_count,
                                  .is_quorate = sight->is_quorate,
                                  .phase = sight->phase,
@@ -125,7 +140,7 @@ fill(struct mu_api *api, enum mu_api_cache_slot slot, char *text)
             cache.expiry_ms = sight->plan->next_change_ms;
         }
     }
-    store(api, slot, cache);
+    return cache;
 }
 
 const char *
@@ -137,7 +152,8 @@ mu_api_cache_status(struct mu_api *api, size_t *ret_size)
 
         mu_api_override_look(api);
         answer = mu_response_result(mu_show_status(sight, &api->scratch));
-        fill(api, MU_API_CACHE_STATUS, answer ? json_dumps(answer, JSON_COMPACT) : NULL);
+        store(api, MU_API_CACHE_STATUS,
+              cache_make(api, false, answer ? json_dumps(answer, JSON_COMPACT) : NULL));
         json_decref(answer);
     }
     *ret_size = api->caches[MU_API_CACHE_STATUS].size;
@@ -151,7 +167,8 @@ mu_api_cache_cib(struct mu_api *api, size_t *ret_size)
         struct mu_span xml = {0};
         json_t *rest = mu_show_cib_apart(mu_api_sight_look(api), true, &api->scratch, &xml);
 
-        fill(api, MU_API_CACHE_CIB, mu_response_with_xml(xml, rest, ret_size));
+        store(api, MU_API_CACHE_CIB,
+              cache_make(api, true, mu_response_with_xml(xml, rest, ret_size)));
     }
     *ret_size = api->caches[MU_API_CACHE_CIB].size;
     return api->caches[MU_API_CACHE_CIB].text;
@@ -159,12 +176,13 @@ mu_api_cache_cib(struct mu_api *api, size_t *ret_size)
 
 /* Returns the slot of 'reader', or else the oldest one. */
 static enum mu_api_cache_slot
-slot_find(const struct mu_api *api, struct mu_digest reader)
+slot_find(const struct mu_api *api, struct mu_digest reader, bool is_cib)
 {
     enum mu_api_cache_slot oldest = MU_API_CACHE_FILTERED;
 
     for (enum mu_api_cache_slot slot = oldest; slot < MU_API_CACHES_COUNT; slot++) {
-        if (mu_digest_is_equal(api->caches[slot].reader, reader)) {
+        if (mu_digest_is_equal(api->caches[slot].reader, reader) &&
+            api->caches[slot].is_cib == is_cib) {
             return slot;
         }
         oldest = api->caches[slot].planned_ms < api->caches[oldest].planned_ms ? slot : oldest;
@@ -179,7 +197,16 @@ mu_api_cache_keep(struct mu_api *api, const struct mu_api_credentials *who, cons
 
     cache.reader = mu_credentials_digest(&api->scratch, who);
     cache.text = strdup(text);
-    store(api, slot_find(api, cache.reader), cache);
+    store(api, slot_find(api, cache.reader, false), cache);
+}
+
+void
+mu_api_cache_keep_cib(struct mu_api *api, const struct mu_api_credentials *who, char *text)
+{
+    struct mu_api_cache cache = cache_make(api, true, text);
+
+    cache.reader = mu_credentials_digest(&api->scratch, who);
+    store(api, slot_find(api, cache.reader, true), cache);
 }
 
 bool
@@ -201,16 +228,18 @@ mu_api_cache_respond(struct mu_api *api, const struct mu_api_call *call,
         mu_authorize_find_scope(mu_api_state(api), who) != MU_AUTHORIZE_ALL) {
         struct mu_digest reader = mu_credentials_digest(&api->scratch, who);
 
-        slot = slot_find(api, reader);
-        if (!is_status || !mu_digest_is_equal(api->caches[slot].reader, reader)) {
+        slot = slot_find(api, reader, !is_status);
+        if (api->caches[slot].is_cib == is_status ||
+            !mu_digest_is_equal(api->caches[slot].reader, reader)) {
             return false;
         }
     }
     if (!reuse(api, slot)) {
         return false;
     }
-    api->host.respond(api->host.context, call->client, api->caches[slot].text,
-                      api->caches[slot].size);
+    api->host.respond(api->host.context, call->client,
+                      (struct mu_mapping_text){api->caches[slot].text, api->caches[slot].size,
+                                               api->caches[slot].mapping});
     mu_api_recorded_observe(api);
     return true;
 }
@@ -219,7 +248,6 @@ void
 mu_api_cache_done(struct mu_api *api)
 {
     for (size_t i = 0; i < MU_API_CACHES_COUNT; i++) {
-        free(api->caches[i].text);
-        api->caches[i].text = NULL;
+        text_release(&api->caches[i]);
     }
 }

@@ -63,7 +63,9 @@ struct mu_api_alert_test {
 /* The text of an answer that is asked for again and again, and what it was made
  * of: as long as that is the same only the time in it differs. */
 struct mu_api_cache {
-    char *text; /* On the heap; null: none. */
+    char *text; /* In 'mapping', or else on the heap; null: none. */
+    struct mu_mapping *mapping;
+    bool is_cib;
     size_t size;
     size_t time_at; /* Where the time stands in it. */
     struct mu_digest reader; /* Of the credentials that it was filtered for, if it was. */
@@ -83,7 +85,7 @@ struct mu_api_cache {
 enum mu_api_cache_slot {
     MU_API_CACHE_STATUS,
     MU_API_CACHE_CIB,
-    MU_API_CACHE_FILTERED, /* The first of those for the status of restricted clients. */
+    MU_API_CACHE_FILTERED, /* The first of those for restricted clients. */
     MU_API_CACHES_COUNT = MU_API_CACHE_FILTERED + 8,
 };
 
@@ -121,6 +123,7 @@ struct mu_api {
     struct mu_api_alert_test alert_test;
     struct mu_api_access *access;
     struct mu_api_workers *workers;
+    char *host_info;        /* In a worker, the reply to all its queries; on the heap. */
     int64_t frozen_ms;      /* In a worker, the wall clock at its start; otherwise 0. */
     uint64_t changes_count; /* Calls of mu_api_sight_glance(). */
     struct mu_counts counts;
@@ -158,6 +161,12 @@ const char *mu_api_cache_cib(struct mu_api *api, size_t *ret_size);
 /* Keeps 'text' as the status for 'who', made from the result of mu_api_cache_status(). */
 void mu_api_cache_keep(struct mu_api *api, const struct mu_api_credentials *who, const char *text);
 
+/* Takes 'text', which is on the heap, as the CIB for 'who', made from the present sight. */
+void mu_api_cache_keep_cib(struct mu_api *api, const struct mu_api_credentials *who, char *text);
+
+/* Returns whether the request in 'task' was cheap enough to be handled at once. */
+bool mu_api_answer_cheaply(struct mu_api *api, const struct mu_api_task *task);
+
 /* Returns whether a cached response to 'call' was sent. */
 bool mu_api_cache_respond(struct mu_api *api, const struct mu_api_call *call,
                           const struct mu_request_kind *kind);
@@ -193,6 +202,9 @@ void mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text
                            size_t size);
 void mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text,
                           size_t size);
+
+/* Sends a response that needs no further filtering, after any earlier output. */
+void mu_api_access_send(struct mu_api *api, uint64_t client, const char *text, size_t size);
 
 /* As mu_api_access_respond(), and passes the filtered text to mu_api_cache_keep(). */
 void mu_api_access_respond_status(struct mu_api *api, uint64_t client, const char *text,

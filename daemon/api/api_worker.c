@@ -18,11 +18,14 @@
 #include "daemon/api/api_private.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
+#include "sys/log.h"
 #include "sys/spawn.h"
 
 enum {
     USER_WORKERS_MAX = 3,
     OTHERS_WORKERS_MAX = 6, /* Of all users but root. */
+    FIRST_WORKERS_MAX = 24, /* Up to this number, a user who has no worker gets one. */
+    ORPHANS_COUNT_MAX = 256, /* Of one user, with BATCH_SIZE_MAX in all. */
     RESUMED_WORKERS_MAX = 32,
     RUN_SECONDS_MAX = 25,
     WAIT_MS_MAX = 30000,
@@ -38,6 +41,9 @@ struct batch {
     uint64_t client; /* 0: cancelled. */
     uint32_t uid;
     enum mu_api_work work;
+    bool is_resumed;            /* It needs borrowed memory, and so cannot wait. */
+    bool is_orphan;             /* A change whose client has disconnected. */
+    uint64_t config_index;      /* At the start. */
     struct mu_instant deadline; /* For the start. */
     struct mu_arena arena;
     MU_VEC(struct mu_api_task) tasks;
@@ -50,6 +56,7 @@ struct mu_api_workers {
     TAILQ_HEAD(, batch) waiting;
     TAILQ_HEAD(, batch) running;
     struct mu_loop_timer timer;
+    struct mu_mapping *results; /* While they are applied. */
     int result_fd; /* Negative in the daemon. */
 };
 
@@ -90,14 +97,14 @@ mu_api_worker_apply(struct mu_api *api, const struct mu_api_task *task)
 static bool
 results_apply(struct mu_api *api, int fd)
 {
-    off_t size = lseek(fd, 0, SEEK_END);
-    char *results = size > 0 ? mmap(NULL, (size_t)size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
+    struct mu_mapping *results = mu_mapping_new(fd);
 
-    if (results == MAP_FAILED) {
-        return size == 0;
+    if (!results) {
+        return false;
     }
     mu_arena_reset(&api->scratch);
-    for (const char *at = results; at < results + size;) {
+    api->workers->results = results;
+    for (const char *at = results->data; at && at < results->data + results->size;) {
         struct mu_api_task task;
 
         memcpy(&task, at, sizeof(task));
@@ -108,14 +115,23 @@ results_apply(struct mu_api *api, int fd)
         at += padded(task.text_size);
         task.function(api, &task);
     }
-    (void)munmap(results, (size_t)size);
+    api->workers->results = NULL;
+    mu_mapping_unref(results);
     return true;
+}
+
+struct mu_mapping *
+mu_api_worker_find_mapping(const struct mu_api *api, const char *text)
+{
+    struct mu_mapping *results = api->workers->results;
+
+    return results && (uintptr_t)text - (uintptr_t)results->data < results->size ? results : NULL;
 }
 
 /* ---- One worker ----------------------------------------------------------------------- */
 
 static void
-batch_free(struct batch *batch)
+batch_close(struct batch *batch)
 {
     if (batch->pid_fd >= 0) {
         mu_loop_fd_remove(batch->api->host.loop, batch->pid_fd);
@@ -124,8 +140,26 @@ batch_free(struct batch *batch)
     if (batch->result_fd >= 0) {
         (void)close(batch->result_fd);
     }
+    batch->pid = 0;
+    batch->pid_fd = batch->result_fd = -1;
+}
+
+static void
+batch_free(struct batch *batch)
+{
+    batch_close(batch);
     mu_arena_done(&batch->arena);
     free(batch);
+}
+
+/* Takes 'batch', which is in no list. */
+static void
+batch_finish(struct batch *batch)
+{
+    if (batch->is_orphan) {
+        mu_api_client_gone(batch->api, batch->client);
+    }
+    batch_free(batch);
 }
 
 static void
@@ -133,7 +167,12 @@ batch_fail(const struct batch *batch, int error, const char *cause)
 {
     struct mu_api *api = batch->api;
 
-    if (batch->work == MU_API_WORK_OUTPUT) {
+    if (batch->client == MU_API_WORKER_PEERS) {
+        mu_log(MU_TRACE_WARNING, "cannot reply to a node query: %s", cause);
+    } else if (batch->is_orphan) {
+        mu_log(MU_TRACE_WARNING, "discarding the change of a disconnected client (uid %u): %s",
+               batch->uid, cause);
+    } else if (batch->work == MU_API_WORK_OUTPUT) {
         api->host.disconnect(api->host.context, batch->client, cause);
     } else {
         mu_api_access_refuse(api, batch->client, error, cause);
@@ -154,6 +193,19 @@ batch_run(const struct batch *batch)
     }
 }
 
+static uint64_t
+config_index_get(struct mu_api *api)
+{
+    return mu_api_state(api) ? mu_api_state(api)->config_index : 0;
+}
+
+/* Returns whether a new configuration can revoke the right to run 'batch'. */
+static bool
+is_revocable(const struct batch *batch)
+{
+    return batch->work == MU_API_WORK_CHANGE && batch->uid != 0;
+}
+
 static void
 on_worker_exit(void *user, int fd, int events)
 {
@@ -167,7 +219,19 @@ on_worker_exit(void *user, int fd, int events)
         return; /* A tracer has yet to release it. */
     }
     TAILQ_REMOVE(&api->workers->running, batch, entry);
-    if (batch->client && WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) {
+    mu_loop_timer_arm(&api->workers->timer, mu_clock_now());
+    if (batch->client && status == 0 && is_revocable(batch) &&
+        batch->config_index != config_index_get(api)) {
+        if (!mu_instant_is_due(batch->deadline, mu_clock_now())) {
+            batch_close(batch);
+            batch->is_resumed = false;
+            TAILQ_INSERT_HEAD(&api->workers->waiting, batch, entry);
+            return;
+        }
+        batch_fail(batch, -EAGAIN,
+                   "cannot authorize the change: the configuration kept changing for 30 s; try "
+                   "again later, or run the command as root");
+    } else if (batch->client && WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) {
         batch_fail(batch, -EIO,
                    "cannot build the response: timed out after 25 s; check the load of this node, "
                    "and the XPath expressions in your roles");
@@ -176,8 +240,7 @@ on_worker_exit(void *user, int fd, int events)
                    "cannot build the response: the process \"muster-request\" failed; check the "
                    "free memory and the log of this node");
     }
-    batch_free(batch);
-    mu_loop_timer_arm(&api->workers->timer, mu_clock_now());
+    batch_finish(batch);
     mu_api_job_changed(api); /* A client might now wait for a job that has just ended. */
 }
 
@@ -204,6 +267,7 @@ worker_fork(struct batch *batch)
     if (batch->result_fd < 0) {
         return false;
     }
+    batch->config_index = config_index_get(batch->api);
     /* A replay for the time in the response must show what the worker sees. */
     (void)mu_api_sight_facts(batch->api);
     mu_api_recorded_observe(batch->api);
@@ -241,7 +305,7 @@ batch_start(struct batch *batch)
                    "cannot build the response: musterd cannot start a process; try again later, "
                    "or run the command as root");
     }
-    batch_free(batch);
+    batch_finish(batch);
 }
 
 /* ---- The queue ------------------------------------------------------------------------ */
@@ -257,11 +321,17 @@ may_start(const struct batch *batch)
     TAILQ_FOREACH(other, &batch->api->workers->running, entry) {
         own += other->uid == batch->uid;
         shared += (other->uid == 0) == (batch->uid == 0);
-        is_client_busy |= other->client == batch->client;
+        /* A user's next connection must not overtake the change of the last one. */
+        is_client_busy |=
+            other->client == batch->client ||
+            (other->is_orphan && other->uid == batch->uid && batch->work == MU_API_WORK_CHANGE);
     }
-    return batch->work == MU_API_WORK_RESUMED
-               ? shared < RESUMED_WORKERS_MAX
-               : !is_client_busy && own < USER_WORKERS_MAX && shared < OTHERS_WORKERS_MAX;
+    if (batch->is_resumed) {
+        return shared < RESUMED_WORKERS_MAX;
+    }
+    return !is_client_busy &&
+           (batch->client == MU_API_WORKER_PEERS ||
+            (own < USER_WORKERS_MAX && shared < (own ? OTHERS_WORKERS_MAX : FIRST_WORKERS_MAX)));
 }
 
 /* Handles one batch in each turn of the event loop. */
@@ -281,11 +351,14 @@ on_timer(void *user)
     }
     mu_loop_timer_arm(&workers->timer, now);
     TAILQ_REMOVE(&workers->waiting, batch, entry);
-    if (may_start(batch)) {
-        batch_start(batch);
-    } else {
+    if (!may_start(batch)) {
         batch_refuse(batch);
-        batch_free(batch);
+        batch_finish(batch);
+    } else if (batch->work == MU_API_WORK_REQUEST &&
+               mu_api_answer_cheaply(batch->api, batch->tasks.items)) {
+        batch_finish(batch); /* An earlier worker has filled the cache. */
+    } else {
+        batch_start(batch);
     }
 }
 
@@ -301,13 +374,15 @@ output_find(struct batch *batch, uint64_t client)
 static struct batch *
 batch_new(struct mu_api *api, uint64_t client, enum mu_api_work work)
 {
+    const struct mu_api_credentials *who = mu_api_access_find(api->access, client);
     struct batch *batch = malloc(sizeof(*batch));
 
-    mu_assert(batch);
+    mu_assert(batch && (who || client == MU_API_WORKER_PEERS));
     *batch = (struct batch){.api = api,
                             .client = client,
-                            .uid = mu_api_access_find(api->access, client)->uid,
+                            .uid = who ? who->uid : 0,
                             .work = work,
+                            .is_resumed = api->job_search && work != MU_API_WORK_OUTPUT,
                             .deadline = mu_instant_after(mu_clock_now(), WAIT_MS_MAX),
                             .pid_fd = -1,
                             .result_fd = -1};
@@ -322,6 +397,7 @@ mu_api_worker_add(struct mu_api *api, const struct mu_api_task *task, enum mu_ap
     struct batch *first = TAILQ_FIRST(&workers->waiting);
     struct batch *open = work == MU_API_WORK_OUTPUT ? output_find(first, task->client) : NULL;
     struct batch *batch = open ? open : batch_new(api, task->client, work);
+    bool starts = work != MU_API_WORK_OUTPUT && (batch->is_resumed || !first) && may_start(batch);
     struct mu_api_task *copy;
 
     if (open && open->arena.used > BATCH_SIZE_MAX) {
@@ -330,18 +406,18 @@ mu_api_worker_add(struct mu_api *api, const struct mu_api_task *task, enum mu_ap
     }
     copy = mu_vec_add(&batch->arena, &batch->tasks);
     *copy = *task;
-    if ((work == MU_API_WORK_RESUMED || (work == MU_API_WORK_REQUEST && !first)) &&
-        may_start(batch)) {
+    copy->data = mu_arena_copy(&batch->arena, task->data, task->data_size);
+    if (!starts || is_revocable(batch)) {
+        copy->text = mu_arena_strndup(&batch->arena, task->text, task->text_size);
+    }
+    if (starts) {
         batch_start(batch);
-    } else if (work == MU_API_WORK_RESUMED) {
+    } else if (!open && batch->is_resumed) {
         batch_refuse(batch);
         batch_free(batch);
-    } else {
-        copy->text = mu_arena_strndup(&batch->arena, task->text, task->text_size);
-        if (!open) {
-            TAILQ_INSERT_TAIL(&workers->waiting, batch, entry);
-            mu_loop_timer_arm(&workers->timer, mu_clock_now());
-        }
+    } else if (!open) {
+        TAILQ_INSERT_TAIL(&workers->waiting, batch, entry);
+        mu_loop_timer_arm(&workers->timer, mu_clock_now());
     }
 }
 
@@ -358,25 +434,55 @@ mu_api_worker_has_output(const struct mu_api *api, uint64_t client)
            output_find(TAILQ_FIRST(&api->workers->running), client);
 }
 
-void
+static bool
+may_wait_as_orphan(const struct batch *batch)
+{
+    const struct batch *other;
+    unsigned count = 0;
+    size_t size = 0;
+
+    TAILQ_FOREACH(other, &batch->api->workers->waiting, entry) {
+        if (other->is_orphan && other->uid == batch->uid) {
+            count++;
+            size += other->arena.used;
+        }
+    }
+    return count <= ORPHANS_COUNT_MAX && size <= BATCH_SIZE_MAX;
+}
+
+bool
 mu_api_worker_cancel(struct mu_api *api, uint64_t client)
 {
+    bool is_cancelled = true;
     struct batch *batch;
     struct batch *next;
 
     TAILQ_FOREACH(batch, &api->workers->running, entry) {
-        if (batch->client == client) {
+        if (batch->client == client && batch->work == MU_API_WORK_CHANGE) {
+            batch->is_orphan = true;
+            is_cancelled = false;
+        } else if (batch->client == client) {
             batch->client = 0;
             (void)kill(batch->pid, SIGKILL);
         }
     }
     for (batch = TAILQ_FIRST(&api->workers->waiting); batch; batch = next) {
         next = TAILQ_NEXT(batch, entry);
-        if (batch->client == client) {
-            TAILQ_REMOVE(&api->workers->waiting, batch, entry);
-            batch_free(batch);
+        if (batch->client != client) {
+            continue;
         }
+        batch->is_orphan = batch->work == MU_API_WORK_CHANGE;
+        if (batch->is_orphan && may_wait_as_orphan(batch)) {
+            is_cancelled = false;
+            continue;
+        }
+        if (batch->is_orphan) {
+            batch_refuse(batch);
+        }
+        TAILQ_REMOVE(&api->workers->waiting, batch, entry);
+        batch_free(batch);
     }
+    return is_cancelled;
 }
 
 struct mu_api_workers *

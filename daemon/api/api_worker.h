@@ -11,7 +11,7 @@
  *
  * Invariants: the tasks of one client run in order. A worker that fails has no effect. The number
  * of workers, their time and the wait for one are bounded, and other users cannot occupy root's
- * workers. */
+ * workers. A change takes effect only under the configuration that authorized it. */
 
 #include "base/span.h"
 #include "daemon/api/api.h"
@@ -28,9 +28,12 @@ struct mu_api_task {
 
 enum mu_api_work {
     MU_API_WORK_REQUEST, /* If it fails, the client gets an error. */
-    MU_API_WORK_RESUMED, /* A request that needs borrowed memory, and so cannot wait. */
+    MU_API_WORK_CHANGE,  /* A request that might change something. It outlasts its client. */
     MU_API_WORK_OUTPUT,  /* If it fails, the client is disconnected. */
 };
+
+/* The client of the output for other nodes. */
+#define MU_API_WORKER_PEERS UINT64_MAX
 
 /* Never returns null. */
 struct mu_api_workers *mu_api_worker_new(struct mu_api *api);
@@ -41,8 +44,8 @@ void mu_api_worker_free(struct mu_api_workers *workers);
 /* Returns false in a worker, and if the host has no event loop. */
 bool mu_api_worker_is_available(const struct mu_api *api);
 
-/* Runs 'task' in a worker. Its client has known credentials; its text is copied, and it has no
- * data. */
+/* Runs 'task' in a worker. Its client has known credentials; its text and data are copied.
+ * While the API borrows the result of a job search, a request starts at once or fails. */
 void mu_api_worker_add(struct mu_api *api, const struct mu_api_task *task, enum mu_api_work work);
 
 /* Runs 'task' in the daemon: at once, or when the calling worker has finished. */
@@ -51,6 +54,10 @@ void mu_api_worker_apply(struct mu_api *api, const struct mu_api_task *task);
 /* Returns whether output for 'client' waits, which later output must not overtake. */
 bool mu_api_worker_has_output(const struct mu_api *api, uint64_t client);
 
-void mu_api_worker_cancel(struct mu_api *api, uint64_t client);
+/* Returns the results that are being applied, if they contain 'text'; otherwise null. */
+struct mu_mapping *mu_api_worker_find_mapping(const struct mu_api *api, const char *text);
+
+/* Returns false if a change of 'client' continues; mu_api_client_gone() is then called again. */
+bool mu_api_worker_cancel(struct mu_api *api, uint64_t client);
 
 #endif /* MU_DAEMON_API_API_WORKER_H */

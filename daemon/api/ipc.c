@@ -26,6 +26,7 @@ enum {
     EVENTS_SIZE_MAX = 1 << 20, /* Waiting for one client that reads slowly. */
     STALL_MS = 30 * 1000,      /* A request or response that stands still. */
     SWEEP_MS = 1000,
+    WRITE_SIZE_MAX = 1 << 20, /* To one client in one turn of the loop. */
     TOKENS_MAX = 200,        /* Requests in a burst ... */
     TOKENS_PER_SECOND = 100, /* ... and in the long run. */
 };
@@ -35,6 +36,7 @@ struct output {
     struct output *next;
     size_t size;
     size_t sent;
+    struct mu_mapping_text tail; /* Follows 'data', and counts in 'size'. */
     unsigned char data[];
 };
 
@@ -151,11 +153,14 @@ client_count_tokens(struct client *client, struct mu_instant now)
 static void
 client_write(struct client *client)
 {
-    while (client->output_first) {
+    for (size_t budget = WRITE_SIZE_MAX; budget > 0 && client->output_first;) {
         struct output *output = client->output_first;
+        size_t head = output->size - output->tail.size;
+        size_t left = (output->sent < head ? head : output->size) - output->sent;
+        const char *from = output->sent < head ? (const char *)output->data + output->sent
+                                               : output->tail.data + (output->sent - head);
         ssize_t count =
-            send(client->fd, output->data + output->sent,
-                 output->size - output->sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+            send(client->fd, from, left < budget ? left : budget, MSG_DONTWAIT | MSG_NOSIGNAL);
 
         if (count < 0) {
             if (errno != EAGAIN && errno != EINTR) {
@@ -164,6 +169,7 @@ client_write(struct client *client)
             break;
         }
         output->sent += (size_t)count;
+        budget -= (size_t)count;
         client->output_moved = mu_clock_now();
         if (output->sent < output->size) {
             continue;
@@ -173,25 +179,26 @@ client_write(struct client *client)
         if (!output->next) {
             client->output_last = NULL;
         }
+        mu_mapping_unref(output->tail.mapping);
         free(output);
     }
     client_watch(client);
 }
 
 static void
-client_queue(struct client *client, enum mu_frame_kind kind, const char *data,
-             size_t size)
+client_queue(struct client *client, enum mu_frame_kind kind, struct mu_mapping_text text)
 {
-    struct output *output =
-        malloc(sizeof(*output) + MU_FRAME_HEADER_SIZE + size);
+    const struct mu_mapping_text tail = mu_mapping_ref_tail(text);
+    struct output *output = malloc(sizeof(*output) + MU_FRAME_HEADER_SIZE + text.size - tail.size);
 
     if (!output) {
+        mu_mapping_unref(tail.mapping);
         client_doom(client, "out of memory for the response");
         return;
     }
-    *output = (struct output){.size = MU_FRAME_HEADER_SIZE + size};
-    mu_frame_encode_header(output->data, kind, (uint32_t)size);
-    memcpy(output->data + MU_FRAME_HEADER_SIZE, data, size);
+    *output = (struct output){.size = MU_FRAME_HEADER_SIZE + text.size, .tail = tail};
+    mu_frame_encode_header(output->data, kind, (uint32_t)text.size);
+    memcpy(output->data + MU_FRAME_HEADER_SIZE, text.data, text.size - tail.size);
     if (client->output_last) {
         client->output_last->next = output;
     } else {
@@ -210,12 +217,19 @@ void
 mu_ipc_send(struct mu_ipc *ipc, uint64_t client_id, enum mu_frame_kind kind,
             const char *data, size_t size)
 {
+    mu_ipc_send_mapped(ipc, client_id, kind, (struct mu_mapping_text){data, size, NULL});
+}
+
+void
+mu_ipc_send_mapped(struct mu_ipc *ipc, uint64_t client_id, enum mu_frame_kind kind,
+                   struct mu_mapping_text text)
+{
     struct client *client = client_find(ipc, client_id);
 
     if (!client || client->doom) {
         return;
     }
-    if (size > MU_FRAME_RESPONSE_SIZE_MAX) {
+    if (text.size > MU_FRAME_RESPONSE_SIZE_MAX) {
         client_doom(client, "the response is too large");
         return;
     }
@@ -227,7 +241,7 @@ mu_ipc_send(struct mu_ipc *ipc, uint64_t client_id, enum mu_frame_kind kind,
         client->is_answer_due = false;
         ipc_work_soon(ipc); /* The next request may be here already. */
     }
-    client_queue(client, kind, data, size);
+    client_queue(client, kind, text);
 }
 
 void
@@ -387,6 +401,7 @@ client_free(struct client *client)
         struct output *output = client->output_first;
 
         client->output_first = output->next;
+        mu_mapping_unref(output->tail.mapping);
         free(output);
     }
     if (client->is_told) {

@@ -29,6 +29,7 @@
 #include "daemon/api/api.h"
 #include "sys/frame.h"
 #include "sys/loop.h"
+#include "sys/mapping.h"
 
 struct mu_ipc;
 
@@ -55,6 +56,10 @@ MU_NODISCARD int mu_ipc_new(struct mu_loop *loop, const char *path,
  * ignored; one that has too much waiting is dropped. */
 void mu_ipc_send(struct mu_ipc *ipc, uint64_t client, enum mu_frame_kind kind,
                  const char *data, size_t size);
+
+/* As mu_ipc_send(), but keeps a reference to the mapping of 'text' instead of a copy. */
+void mu_ipc_send_mapped(struct mu_ipc *ipc, uint64_t client, enum mu_frame_kind kind,
+                        struct mu_mapping_text text);
 
 /* Drops 'client' with 'cause', a constant. An unknown client is ignored. */
 void mu_ipc_disconnect(struct mu_ipc *ipc, uint64_t client, const char *cause);

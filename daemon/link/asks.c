@@ -14,6 +14,7 @@
 
 enum {
     SCRATCH_SIZE_MAX = 16 << 20,
+    CHUNKS_COUNT_MAX = 16, /* To one node in one turn of the loop. */
     SHARE = 10,           /* A request that took 1 ms uses up the node's right to 10 ms. */
     COST_MIN_MS = 20,     /* A change has its cost later, on all members. */
     BURST_MS = 10000,     /* So much of that right can be saved. */
@@ -41,6 +42,7 @@ struct answer {
     bool is_event;
     size_t size;
     size_t sent;
+    struct mu_mapping_text tail; /* Follows 'data', and counts in 'size'. */
     unsigned char data[];
 };
 
@@ -80,6 +82,7 @@ answer_pop(struct mu_asks_node *node)
     STAILQ_REMOVE_HEAD(&node->answers, entry);
     node->asks->waiting_size -= answer->size;
     node->events_size -= answer->is_event ? answer->size : 0;
+    mu_mapping_unref(answer->tail.mapping);
     free(answer);
 }
 
@@ -89,16 +92,25 @@ mu_asks_resume(struct mu_asks_node *node)
 {
     struct answer *answer;
 
-    while (node && (answer = STAILQ_FIRST(&node->answers)) &&
-           !mu_tls_stream_is_busy(node->stream)) {
+    for (unsigned count = 0; node && (answer = STAILQ_FIRST(&node->answers)) &&
+                             !mu_tls_stream_is_busy(node->stream);
+         count++) {
         struct mu_arena *scratch = &node->asks->scratch;
-        size_t left = answer->size - answer->sent;
-        struct mu_ask_chunk chunk = {.is_event = answer->is_event,
-                                     .is_last = left <= MU_ASK_CHUNK_SIZE_MAX};
+        size_t head = answer->size - answer->tail.size;
+        bool is_tail = answer->tail.data && answer->sent >= head;
+        size_t left = (is_tail ? answer->size : head) - answer->sent;
+        struct mu_ask_chunk chunk = {.is_event = answer->is_event};
         struct mu_link_frame frame = {.type = MU_LINK_ANSWER, .number = answer->number};
 
-        chunk.bytes = (struct mu_span){answer->data + answer->sent,
-                                       chunk.is_last ? left : MU_ASK_CHUNK_SIZE_MAX};
+        if (count == CHUNKS_COUNT_MAX && !TAILQ_EMPTY(&node->clients)) {
+            work_arm(node->asks, mu_clock_now());
+            return;
+        }
+        chunk.bytes.data = is_tail
+                               ? (const unsigned char *)answer->tail.data + (answer->sent - head)
+                               : answer->data + answer->sent;
+        chunk.bytes.size = left < MU_ASK_CHUNK_SIZE_MAX ? left : MU_ASK_CHUNK_SIZE_MAX;
+        chunk.is_last = answer->sent + chunk.bytes.size == answer->size;
         frame.payload = mu_ask_encode_chunk(scratch, &chunk);
         mu_tls_stream_send(node->stream, mu_link_frame_encode(scratch, &frame));
         mu_arena_reset(scratch);
@@ -111,11 +123,13 @@ mu_asks_resume(struct mu_asks_node *node)
 }
 
 static void
-answer_queue(struct mu_asks_node *node, struct client *client, bool is_event, struct mu_span text)
+answer_queue(struct mu_asks_node *node, struct client *client, bool is_event,
+             struct mu_mapping_text text)
 {
     static const char busy[] = "{\"error\":{\"code\":-11,\"soon\":true,\"text\":\"too many large "
                                "responses to remote nodes are pending; try again later\"}}";
     struct mu_asks *asks = node->asks;
+    struct mu_mapping_text tail;
     struct answer *answer;
 
     if (is_event && node->events_size + text.size > SMALL_SIZE) {
@@ -123,12 +137,14 @@ answer_queue(struct mu_asks_node *node, struct client *client, bool is_event, st
     }
     if (text.size > SMALL_SIZE && asks->waiting_size > SMALL_SIZE &&
         asks->waiting_size + text.size > WAITING_SIZE_MAX) {
-        text = (struct mu_span){(const unsigned char *)busy, sizeof(busy) - 1};
+        text = (struct mu_mapping_text){busy, sizeof(busy) - 1, NULL};
     }
-    answer = malloc(sizeof(*answer) + text.size);
+    tail = mu_mapping_ref_tail(text);
+    answer = malloc(sizeof(*answer) + text.size - tail.size);
     mu_assert(answer);
     *answer = (struct answer){.number = client->number, .is_event = is_event, .size = text.size};
-    memcpy(answer->data, text.data, text.size);
+    answer->tail = tail;
+    memcpy(answer->data, text.data, text.size - tail.size);
     STAILQ_INSERT_TAIL(&node->answers, answer, entry);
     asks->waiting_size += text.size;
     node->events_size += is_event ? text.size : 0;
@@ -137,8 +153,8 @@ answer_queue(struct mu_asks_node *node, struct client *client, bool is_event, st
 }
 
 bool
-mu_asks_send(struct mu_asks *asks, uint64_t id, enum mu_frame_kind kind, const char *data,
-             size_t size)
+mu_asks_send(struct mu_asks *asks, uint64_t id, enum mu_frame_kind kind,
+             struct mu_mapping_text text)
 {
     struct mu_asks_node *node;
     struct client *client;
@@ -149,13 +165,18 @@ mu_asks_send(struct mu_asks *asks, uint64_t id, enum mu_frame_kind kind, const c
     TAILQ_FOREACH(node, &asks->nodes, entry) {
         TAILQ_FOREACH(client, &node->clients, entry) {
             if (client->id == id && !client->is_gone) {
-                answer_queue(node, client, kind == MU_FRAME_EVENT,
-                             (struct mu_span){(const unsigned char *)data, size});
+                answer_queue(node, client, kind == MU_FRAME_EVENT, text);
                 return true;
             }
         }
     }
     return true;
+}
+
+bool
+mu_asks_disconnect(struct mu_asks *asks, uint64_t id)
+{
+    return mu_asks_send(asks, id, MU_FRAME_EVENT, (struct mu_mapping_text){.data = ""});
 }
 
 static void
@@ -174,7 +195,9 @@ client_free(struct mu_asks_node *node, struct client *client)
     free(client);
     if (TAILQ_EMPTY(&node->clients)) {
         TAILQ_REMOVE(&node->asks->nodes, node, entry);
-        if (!node->stream) {
+        if (node->stream) {
+            mu_asks_resume(node); /* on_work() no longer visits the node. */
+        } else {
             node_free(node);
         }
     }
@@ -232,6 +255,10 @@ node_serve(struct mu_asks_node *node, struct mu_instant now)
             return true;
         }
         waiting = !waiting && client->request ? client : waiting;
+    }
+    if (!STAILQ_EMPTY(&node->answers) && !mu_tls_stream_is_busy(node->stream)) {
+        mu_asks_resume(node);
+        return true;
     }
     if (!waiting || !STAILQ_EMPTY(&node->answers)) {
         return false;

@@ -41,8 +41,12 @@ const char *mu_asks_take(struct mu_asks_node *node, const struct mu_effect_link_
 /* Goes on sending, after the stream has drained. Null is accepted. */
 void mu_asks_resume(struct mu_asks_node *node);
 
-/* As mu_ipc_send(). Returns false if 'client' is the number of a local client. */
-bool mu_asks_send(struct mu_asks *asks, uint64_t client, enum mu_frame_kind kind, const char *data,
-                  size_t size);
+/* As mu_ipc_send_mapped(). Returns false if 'client' is the number of a local client. */
+bool mu_asks_send(struct mu_asks *asks, uint64_t client, enum mu_frame_kind kind,
+                  struct mu_mapping_text text);
+
+/* Makes the remote node close the connection of 'client'. Returns false for a local client.
+ * The signal is an empty event, which release 0.3 ignores. */
+bool mu_asks_disconnect(struct mu_asks *asks, uint64_t client);
 
 #endif /* MU_DAEMON_LINK_ASKS_H */

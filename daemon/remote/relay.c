@@ -192,7 +192,15 @@ mu_remoted_relay_receive(struct mu_remoted_relay *relay, const struct mu_remote_
     struct client *client = client_find(relay, call->number);
     struct mu_ask_chunk chunk;
 
-    if (!mu_ask_decode_chunk(call->bytes, &chunk) || chunk.bytes.size == 0) {
+    if (!mu_ask_decode_chunk(call->bytes, &chunk)) {
+        return;
+    }
+    if (chunk.bytes.size == 0) {
+        if (chunk.is_event && chunk.is_last) { /* See mu_asks_disconnect(). */
+            mu_ipc_disconnect(relay->ipc, call->number,
+                              "the connection host cannot build a response or an event; check "
+                              "the load and the free memory of that node");
+        }
         return;
     }
     /* The socket refuses a response that is over the limit. */

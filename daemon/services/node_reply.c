@@ -17,7 +17,8 @@ struct call {
 static char *
 host_info_reply(const struct call *call)
 {
-    return mu_host_info_make(&call->context->host);
+    mu_api_query_host(call->context->api, call->effect);
+    return NULL;
 }
 
 static char *
@@ -26,7 +27,7 @@ fencing_reply(const struct call *call)
     const struct mu_node_reply_context *context = call->context;
 
     mu_fence_watch_asked(context->fence_watch);
-    mu_fence_checks_begin(context->fence_checks, context->state, context->host.node_id,
+    mu_fence_checks_begin(context->fence_checks, context->state, context->node_id,
                           call->effect);
     return NULL;
 }
@@ -70,7 +71,7 @@ static char *
 job_transfer_reply(const struct call *call)
 {
     return mu_job_transfers_offer(call->context->transfers, call->effect, &call->query,
-                                  call->context->host.node_id);
+                                  call->context->node_id);
 }
 
 static char *

@@ -16,7 +16,6 @@
 #include "daemon/job/job_transfer.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
-#include "daemon/services/host_info.h"
 #include "daemon/services/log_export.h"
 #include "daemon/services/query_relay.h"
 #include "node/effect.h"
@@ -25,8 +24,8 @@
 struct mu_node_reply_context {
     const char *node; /* The name of this node. */
     const struct mu_state *state;
-    struct mu_host_info_context host;
-    const struct mu_api *api;
+    uint32_t node_id;
+    struct mu_api *api;
     struct mu_job_link *jobs;
     struct mu_job_transfers *transfers;
     struct mu_job_lookups *lookups;
