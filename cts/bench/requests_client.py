@@ -123,7 +123,17 @@ def list_cases() -> dict[str, Callable[[], list[bytes]]]:
         "8 MB of bad XML": fixed("config", xml="<configuration>" + "<a/>" * 2_000_000),
         "attribute": lambda: [frame("attribute", node="node1", name="a", value=str(next(NUMBERS)))],
         "8 MB of name": fixed("cleanup", resource="x" * 8_000_000),
-        "cleanup": fixed("cleanup", resource="r1")}
+        "8 MB of message": fixed("cleanup", resource="r1", message="x" * 8_000_000),
+        "8 MB of bad query": fixed("survey", name=f"drill-results {[0] * 2_600_000}"),
+        "cleanup": fixed("cleanup", resource="r1"),
+        "refresh": fixed("refresh", resource="r1"),
+        "fail": fixed("fail", resource="r1", node="node1"),
+        "ticket": lambda: [frame("ticket", name=f"t{next(NUMBERS)}", value="grant")],
+        "fence, refused": fixed("fence", node="none"),
+        "confirm, refused": fixed("confirm", node="node1"),
+        "fence-release": fixed("fence-release"),
+        "force-start, refused": fixed("force-start"),
+        "update-control, refused": fixed("update-control", action="abort")}
 
 
 def muster(user: str, *words: str, text: str = "") -> None:
@@ -143,6 +153,9 @@ def run_command(user: str, name: str) -> None:
     if name == "change":
         muster(user, "resource", "meta", "r1", "set", "note", str(next(NUMBERS)))
         settle()
+    elif name.endswith("cib"):
+        with connect(user) as link:
+            exchange(link, [frame("cib")])
     else:
         muster(user, "status")
 
@@ -151,7 +164,7 @@ def cost_ms(user: str, name: str) -> float:
     spent = 0.0
     run_command(user, name)
     for _ in range(ROUNDS):
-        if name == "cold status":
+        if name.startswith("cold"):
             invalidate()
         before = total_ms()
         run_command(user, name)
@@ -173,7 +186,7 @@ def main() -> int:
     missed = 0
     set_role(20)
     print(f"{'COST':24}    root    role   ratio")
-    for name in ("cold status", "repeated status", "change"):
+    for name in ("cold status", "repeated status", "cold cib", "repeated cib", "change"):
         root, role = (min(cost_ms(user, name) for _ in range(4)) for user in ("root", "olga"))
         missed += report(name, [root, role, role / root], role / root > RATIO_MAX)
     print(f"{'HOLD':24}    root    role")
