@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/config_bundle.h"
 #include "model/params.h"
 #include "replica/safety.h"
 
@@ -124,6 +125,23 @@ may_probe_follow(const struct mu_state *state, uint32_t node_id)
     return false;
 }
 
+/* Tells whether the scheduler probes the primitive on every member; see sched/probe.c. To wait for
+ * a probe that never comes would keep an empty node from being armed, or have it reset. */
+static bool
+is_probe_certain(const struct mu_state *state, uint32_t primitive)
+{
+    const struct mu_config *config = state->config;
+    const struct mu_params_context context = {
+        .config = config, .resource = primitive, .now_ms = state->wall_ms};
+    const char *clone_max = mu_params_meta(&context, "clone-max", NULL);
+    uint32_t bundle = mu_config_bundle_of(config, primitive);
+
+    return config->resources[primitive].container == MU_CONFIG_NONE &&
+           (bundle == MU_CONFIG_NONE || mu_config_bundle_primitive(config, bundle) != primitive) &&
+           !mu_text_equal_or_null(clone_max, "0") &&
+           mu_safety_is_probed_everywhere(config, primitive);
+}
+
 static bool
 is_probed(const struct mu_state *state, uint32_t node_id)
 {
@@ -134,10 +152,11 @@ is_probed(const struct mu_state *state, uint32_t node_id)
         const struct mu_config_resource *resource = &config->resources[i];
 
         if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
+            mu_config_is_connection(resource->provider, resource->type) ||
             has_history(state, node_id, resource->id)) {
             continue;
         }
-        if (is_probe_due || mu_safety_is_probed_everywhere(config, i)) {
+        if (is_probe_due || is_probe_certain(state, i)) {
             return false;
         }
     }
