@@ -340,9 +340,9 @@ class Node(Case):
 
 
 class WatchdogTest(Case):
-    def reboot_after(self, elapsed_ms):
+    def reboot_after(self, elapsed_ms, timeout_s=3):
         """Reboot as if the test had last recorded this progress."""
-        self.assertIn("this node resets in 3 s", self.command("--test").stdout)
+        self.assertIn(f"this node resets in {timeout_s} s", self.command("--test").stdout)
         self.wait(lambda: "last_test=running" in self.notes())
         self.assertTrue(self.device.is_running)
         self.end(self.guard)
@@ -374,6 +374,8 @@ class WatchdogTest(Case):
             self.wait_status(f"^wait: {expected}")
         self.order("none", outage_s=30)
         self.wait_status("^wait: 69.44 s\ntiming: untested")
+        self.reboot_after(20000, timeout_s=30)
+        self.assertIn("last-test: unknown", self.status())
 
     def test_a_watchdog_that_never_fires_stays_refused(self):
         self.start_witness()

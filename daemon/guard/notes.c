@@ -13,6 +13,8 @@ enum {
     PROGRESS_MS = 20,
     /* Some devices fire at twice their timeout. That is "late", and not "never". */
     PATIENCE_MS = 5000,
+    /* For a timer with coarse ticks, and for the last record that has reached the disk. */
+    EARLY_MS = 1500,
 };
 
 #define REMEDY                                                                                     \
@@ -82,6 +84,15 @@ late_limit_ms(int64_t timeout_ms)
     return limit_ms(mu_guard_firing_ms(timeout_ms, MU_GUARD_TIMING_LATE));
 }
 
+/* An earlier reset has another cause, such as a power cut, and says nothing about the device. */
+static int64_t
+earliest_ms(int64_t timeout_ms)
+{
+    int64_t slack_ms = timeout_ms / 8 > EARLY_MS ? timeout_ms / 8 : EARLY_MS;
+
+    return timeout_ms - (slack_ms < timeout_ms / 2 ? slack_ms : timeout_ms / 2);
+}
+
 enum outcome { RUNNING, PASSED, TOLERATED, LATE, NEVER, EARLY, INTERRUPTED };
 
 static void
@@ -97,15 +108,14 @@ test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms
         [INTERRUPTED] = {"unknown", "the test was interrupted after", "and has to be repeated"},
     };
     int64_t timeout_ms = notes->test_timeout_ms;
-    int64_t allowed_ms = outcome == TOLERATED ? late_limit_ms(timeout_ms) : limit_ms(timeout_ms);
 
     (void)mu_text_format(notes->last_test, sizeof(notes->last_test),
                          "%s time=%s timeout_ms=%lld elapsed_ms=%lld limit_ms=%lld: %s %.2f s %s; "
-                         "the timeout of watchdog %s is %lld s, and a lease allows %.2f s",
+                         "the timeout of watchdog %s is %lld s, and the test allows %.2f s",
                          words[outcome][0], notes->test_time, (long long)timeout_ms,
                          (long long)elapsed_ms, (long long)limit_ms(timeout_ms), words[outcome][1],
                          (double)elapsed_ms / 1000, words[outcome][2], notes->tested,
-                         (long long)(timeout_ms / 1000), (double)allowed_ms / 1000);
+                         (long long)(timeout_ms / 1000), (double)limit_ms(timeout_ms) / 1000);
     notes->is_dirty = true;
     if (elapsed_ms > late_limit_ms(timeout_ms)) {
         memcpy(notes->refused, notes->tested, sizeof(notes->refused));
@@ -148,7 +158,7 @@ test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
              !has_rebooted                                        ? INTERRUPTED
              : elapsed_ms > late_limit_ms(notes->test_timeout_ms) ? LATE
              : elapsed_ms > limit_ms(notes->test_timeout_ms)      ? TOLERATED
-             : elapsed_ms < notes->test_timeout_ms / 2            ? EARLY
+             : elapsed_ms < earliest_ms(notes->test_timeout_ms)   ? EARLY
                                                                   : PASSED,
              elapsed_ms);
 }
