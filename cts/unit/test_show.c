@@ -929,8 +929,13 @@ START_TEST(a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline)
     ck_assert_ptr_nonnull(strstr(lease_fault(), "off, because fencing is disabled"));
     lease_setup(3, NULL, armed);
     ck_assert_str_eq(lease_fault(), "");
-    nodes[1].attributes_count = 0;
     state.members_count = 1;
+    state.fences = mu_arena_new(&arena, struct mu_state_fence, 1);
+    state.fences_count = 1;
+    *state.fences = (struct mu_state_fence){
+        .target_id = nodes[1].id, .action = "reboot", .lease_attempt = 1, .reason = "no record"};
+    ck_assert_ptr_nonnull(strstr(lease_fault(), "has failed so far: no record"));
+    nodes[1].attributes_count = 0;
     ck_assert_ptr_nonnull(strstr(lease_fault(), "the node is offline"));
 }
 END_TEST

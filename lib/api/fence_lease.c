@@ -81,6 +81,7 @@ static const char *
 fault_explain(const struct mu_state *state, const struct mu_state_node *node,
               const struct mu_lease_status *status, struct mu_arena *arena)
 {
+    const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
     const char *off = off_explain(state, arena);
 
     if (off) {
@@ -103,6 +104,10 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
     }
     if (status->state == MU_LEASE_DEGRADED) {
         return *status->problem ? status->problem : "the expiry of the lease cannot be confirmed";
+    }
+    /* A node can disarm after its last report. */
+    if (fence && fence->lease_attempt > 0 && *fence->reason && !is_online(state, node)) {
+        return mu_text_make(arena, "its pending fencing has failed so far: %s", fence->reason);
     }
     return state->members_count > (mu_state_find_member(state, node->id) ? 1 : 0)
                ? NULL
