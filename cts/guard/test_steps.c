@@ -295,9 +295,11 @@ START_TEST(a_damaged_record_binds_until_it_is_replaced)
     ck_assert(!mu_guard_is_record_bound(outside.record));
     arm();
     ck_assert(mu_guard_is_record_bound(outside.record));
+    ck_assert(mu_guard_is_record_wanted(outside.record, &arena));
     order.is_wanted = false;
     arm();
     ck_assert(!mu_guard_is_record_bound(outside.record));
+    ck_assert(!mu_guard_is_record_wanted(outside.record, &arena));
     outside.record.size--;
     ck_assert(mu_guard_is_record_bound(outside.record));
     boot();

@@ -30,6 +30,12 @@ enum {
     PATH_SIZE = MU_SETTINGS_VALUE_SIZE + 16,
 };
 
+/* What the guard has stored. */
+struct record {
+    bool is_bound;
+    bool is_wanted;
+};
+
 struct mu_guard_link {
     struct mu_guard_link_config config;
     int fd; /* -1: not connected. */
@@ -95,27 +101,35 @@ mu_guard_link_take_site(struct mu_guard_link *link, const struct mu_site *site)
 /* ---- The connection ---- */
 
 /* A record that cannot be read might be bound. */
-static bool
-is_record_bound(const struct mu_guard_link *link)
+static struct record
+record_read(const struct mu_guard_link *link)
 {
     char path[PATH_SIZE];
     unsigned char *bytes;
     ssize_t size;
-    bool is_bound;
+    struct mu_arena arena;
+    struct record record = {.is_bound = true};
     int fd;
 
     mu_text_format(path, sizeof(path), "%s/" MU_GUARD_RECORD, link->config.settings->state_folder);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
-        return errno != ENOENT;
+        return (struct record){.is_bound = errno != ENOENT};
     }
     bytes = malloc(RECORD_SIZE_MAX);
     mu_assert(bytes);
     size = read(fd, bytes, RECORD_SIZE_MAX);
     (void)close(fd);
-    is_bound = size < 0 || mu_guard_is_record_bound((struct mu_span){bytes, (size_t)size});
+    if (size >= 0) {
+        const struct mu_span content = {bytes, (size_t)size};
+
+        mu_arena_init(&arena, ARENA_SIZE_MAX);
+        record.is_bound = mu_guard_is_record_bound(content);
+        record.is_wanted = mu_guard_is_record_wanted(content, &arena);
+        mu_arena_done(&arena);
+    }
     free(bytes);
-    return is_bound;
+    return record;
 }
 
 /* Returns the descriptor or a negative errno. */
@@ -146,7 +160,7 @@ static void
 link_tell(struct mu_guard_link *link, int error)
 {
     bool is_absent = error == 0 || error == -ENOENT || error == -ECONNREFUSED;
-    bool is_bound = is_record_bound(link);
+    bool is_bound = record_read(link).is_bound;
     char fault[MU_GUARD_TEXT_SIZE];
 
     if (error != 0 && error == link->told_error && is_bound == link->told_bound) {
@@ -338,15 +352,17 @@ mu_guard_link_update(struct mu_guard_link *link)
     link->was_on = guarding.is_on;
 }
 
-/* A guard that is not bound yet can have the device open. */
+/* A guard that is not bound yet can have the device open. With self-fencing, the guard reports a
+ * device that is missing, and the node joins unarmed. */
 static int
 watchdog_open(struct mu_guard_link *link, struct mu_errbuf *err)
 {
-    int error = is_record_bound(link) ? 0 : mu_watchdog_open(link->config.watchdog, err);
+    const struct record record = record_read(link);
+    int error = record.is_bound ? 0 : mu_watchdog_open(link->config.watchdog, err);
     int fd = error == -EBUSY ? socket_connect(link) : -1;
 
     if (fd < 0) {
-        return error;
+        return record.is_wanted ? 0 : error;
     }
     (void)close(fd);
     return 0;

@@ -122,4 +122,8 @@ MU_NODISCARD bool mu_guard_decode_report(struct mu_span bytes, struct mu_arena *
  * it is unreadable, musterd starts no work while the guard does not answer. */
 bool mu_guard_is_record_bound(struct mu_span record);
 
+/* Tells whether the record shows that the node is to be armed, so that the watchdog is the
+ * guard's. */
+bool mu_guard_is_record_wanted(struct mu_span record, struct mu_arena *arena);
+
 #endif /* MU_GUARD_CONTROL_H */

@@ -62,6 +62,20 @@ visit_own(struct mu_archive *archive, struct mu_guard *guard)
     mu_archive_bool(archive, &guard->was_start_refused);
 }
 
+bool
+mu_guard_is_record_wanted(struct mu_span record, struct mu_arena *arena)
+{
+    struct mu_guard *guard = mu_arena_new(arena, struct mu_guard, 1);
+    struct mu_reader reader;
+    bool is_bound;
+
+    if (record.size == 0 || !head_read(record, &reader, &is_bound)) {
+        return false;
+    }
+    visit_own(&(struct mu_archive){.reader = &reader, .arena = arena}, guard);
+    return !reader.has_failed && guard->policy.is_wanted;
+}
+
 /* The former process might have granted a lease just before this one started. */
 static void
 peers_load(struct mu_guard *guard, struct mu_archive *archive)
