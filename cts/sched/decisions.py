@@ -190,7 +190,7 @@ def of_muster(program, path, folder):
                    one.get("interval"), one.get("notify")), one["after"]))
         if "timeout" in one:
             decisions.given[decisions.actions[-1][2]] = (
-                one.get("pacemaker_timeout", one["timeout"]), one.get("params", {}))
+                one["timeout"], one.get("params", {}))
             decisions.told[decisions.actions[-1][2]] = told_read(
                 one.get("meta", {}))
     return decisions

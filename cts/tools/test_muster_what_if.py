@@ -267,7 +267,7 @@ class WhatIfTest(OnFile):
         path = self.write("advised.xml", self.content().replace(
             "<resources>", '<resources><primitive id="box" class="ocf" provider="heartbeat" type="podman"/>'))
         answer = json.loads(self.good("--format", "json", "simulate", CIB_file=path))
-        self.assertEqual([(one["timeout"], one["pacemaker_timeout"]) for one in answer["actions"]
+        self.assertEqual([(one["advised_timeout"], one["timeout"]) for one in answer["actions"]
                           if (one["task"], one.get("rsc")) == ("start", "box")], [(90000, 20000)])
 
     def test_actions_name_what_the_agent_is_given(self):

@@ -285,10 +285,10 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
     }
     notify_set(out, action);
     if (is_by_agent(action)) {
-        json_object_set_new(out, "timeout", json_integer(action->timeout_ms));
+        json_object_set_new(out, "timeout",
+                            json_integer(action->timeout_ms - action->extension_ms));
         if (action->extension_ms > 0) {
-            json_object_set_new(out, "pacemaker_timeout",
-                                json_integer(action->timeout_ms - action->extension_ms));
+            json_object_set_new(out, "advised_timeout", json_integer(action->timeout_ms));
         }
         params_set(out, action);
         meta_set(out, action);
