@@ -126,6 +126,8 @@ class Revisions(LabTest):
         for size in range(20, 0, -1):
             self.mark("x" * size)
         self.assertEqual([one["writer"] for one in self.same_everywhere()[:17]], ["agent"] * 16 + ["override"])
+        dropped = str(int(self.log()[16]["revision"].split(".")[1]) + 1)
+        self.assertIn("no longer stored", self.tool("rollback", dropped, "--yes", "--replace-all").stderr)
         self.good("rollback", "-1", "--yes")
         self.assertEqual(self.configuration(), before.replace("copy=stale", "copy=x"))
 

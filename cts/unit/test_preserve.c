@@ -230,6 +230,9 @@ START_TEST(a_corrected_or_loaded_value_of_an_agent_stays_protected)
     (void)apply(CLUSTER);
     (void)change(MU_SOURCE_EXTERNAL, FENCE("peer", "n1"));
     (void)change(MU_SOURCE_COMMAND, "delete peer");
+    options.keeps_unknown = true;
+    ck_assert(is_only(apply(CLUSTER FENCE("peer", "n1")), MU_PRESERVE_OMITTED));
+    options.keeps_unknown = false;
     (void)apply(CLUSTER FENCE("peer", "n1"));
     ck_assert(is_only(apply(CLUSTER), MU_PRESERVE_UNKNOWN));
 }

@@ -288,6 +288,8 @@ keeps_unknown(struct merge *merge, const struct versions *one, bool is_new)
     }
     if (!merge->input->keeps_unknown) {
         finding_add(merge, is_new ? MU_PRESERVE_IMPORTED : MU_PRESERVE_UNKNOWN, one);
+    } else if (!one->current) {
+        finding_add(merge, MU_PRESERVE_OMITTED, one);
     }
     return merge->input->keeps_unknown;
 }

@@ -43,6 +43,7 @@ enum mu_preserve_outcome {
     MU_PRESERVE_CHANGED,       /* An edit starts or ends an override. */
     MU_PRESERVE_UNKNOWN,       /* An entry changes that can affect a promotion; writer unknown. */
     MU_PRESERVE_IMPORTED,      /* The first promotable clone comes with an agent's saved value. */
+    MU_PRESERVE_OMITTED,       /* Such a value is left out, because of 'keeps_unknown'. */
     MU_PRESERVE_ORPHANED,      /* A maintenance or an agent's value no longer covers a resource. */
     MU_PRESERVE_ENDED,         /* A stop, move or ban ends with its group; the members stay. */
 };

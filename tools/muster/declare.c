@@ -69,7 +69,16 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
                      one->entry, proposed);
         break;
     case MU_PRESERVE_ORPHANED:
-        mu_tool_warn(tool, "%s would no longer apply to a resource that it protects", one->entry);
+        mu_tool_warn(tool,
+                     "%s would no longer apply to a resource that it protects, even if you "
+                     "define that resource again",
+                     one->entry);
+        break;
+    case MU_PRESERVE_OMITTED:
+        mu_tool_warn(tool,
+                     "%s is left out; if it was up to date, a stale replica can be promoted, and "
+                     "you need --force instead of --keep-unknown",
+                     one->entry);
         break;
     case MU_PRESERVE_ENDED:
         mu_tool_warn(tool,
@@ -102,8 +111,9 @@ findings_print(const struct mu_cib_edit *edit, const mu_preserve_findings *findi
         } else if (one->outcome == MU_PRESERVE_UNKNOWN ||
                    (one->outcome == MU_PRESERVE_IMPORTED && edit->source == MU_SOURCE_BACKUP)) {
             refusal = "this change could promote a stale replica, because it changes values "
-                      "whose writer is unknown; nothing was changed; use --keep-unknown to leave "
-                      "those values as they are, or --force to change them";
+                      "whose writer is unknown; nothing was changed; use --keep-unknown if the "
+                      "current values are up to date, or --force if the requested ones are, as "
+                      "after an erase";
             has_unknown = true;
         }
         /* A file is right to omit overrides and the values of agents. */

@@ -2,9 +2,11 @@
 /* Revisions: who changed the configuration, what that was, and back again. */
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "replica/revision.h"
+#include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/output.h"
@@ -358,6 +360,15 @@ roll_back(struct mu_tool *tool, const struct told *told)
     return mu_precondition_report(tool, first_base);
 }
 
+/* Returns the epoch of "12", "0.12" or "0.12.3"; not positive for "-1" and "current". */
+static long long
+epoch_of(const char *revision)
+{
+    const char *dot = strchr(revision, '.');
+
+    return strtoll(dot ? dot + 1 : revision, NULL, 10);
+}
+
 int
 mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
 {
@@ -371,6 +382,13 @@ mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
     }
     tool->draft = NULL;
     code = fetch(tool, argv[0], &told);
+    if (!code && mu_arguments_has(tool, "--replace-all") &&
+        epoch_of(argv[0]) > epoch_of(told.name)) {
+        code = mu_tool_fail(tool,
+                            "the values of agents in revision %s are no longer stored; omit "
+                            "--replace-all, or roll back to revision %s",
+                            argv[0], told.name);
+    }
     if (!code) {
         code = roll_back(tool, &told);
     }
