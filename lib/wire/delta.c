@@ -358,13 +358,15 @@ mu_delta_compose(struct mu_arena *arena, struct mu_span first, struct mu_span se
             (void)piece_write(&making, piece, 0, SIZE_MAX);
             continue;
         }
-        if (end > middle.size) {
-            return (struct mu_span){0};
-        }
         for (size_t at = piece->offset; at < end;) {
             const struct piece *source =
-                bsearch(&at, middle.list.items, middle.list.count, sizeof(*source), piece_cmp);
+                at < middle.size
+                    ? bsearch(&at, middle.list.items, middle.list.count, sizeof(*source), piece_cmp)
+                    : NULL;
 
+            if (!source) {
+                return (struct mu_span){0};
+            }
             at += piece_write(&making, source, at - source->start, end - at);
         }
     }
