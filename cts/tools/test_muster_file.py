@@ -270,7 +270,7 @@ class FileTest(OnFile):
                                  "op", "monitor", "interval=10s", "timeout=30s", *level)
             self.assertEqual((done.returncode, "shorter than the 45s" in done.stderr), (0, is_short), done.stderr)
 
-    def test_a_default_timeout_gets_no_warning(self):
+    def test_only_op_defaults_can_make_a_default_timeout_too_short(self):
         os.makedirs(f"{self.folder}/own/resource.d/site")
         self.environment["OCF_ROOT"] = f"{self.folder}/own"
         os.chmod(self.write("own/resource.d/site/Slow", """#!/bin/sh
@@ -278,6 +278,10 @@ echo '<resource-agent name="Slow"><parameters/>
 <actions><action name="stop" timeout="90s"/></actions></resource-agent>'"""), 0o755)
         self.good("configure", "primitive", "slow", "ocf:site:Slow")
         self.assertNotIn("shorter", self.run_tool("verify").stderr)
+        before = self.run_tool("verify").returncode
+        self.assertIn("shorter than the 90s", self.run_tool("configure", "op_defaults", "timeout=20s").stderr)
+        done = self.run_tool("verify")
+        self.assertEqual((done.returncode, "op stop timeout=90s" in done.stderr), (before, True))
 
     def test_a_resource_with_the_name_of_a_node_gets_a_warning(self):
         self.assertIn("has the name of a node", self.run_tool("configure", "primitive", "alpha", DUMMY).stderr)

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "model/names.h"
 #include "model/params.h"
 
@@ -118,6 +119,44 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms,
                                   resource->id, rows[k].name, value,
                                   rows[k].consequence, rows[k].remedy);
             }
+        }
+    }
+}
+
+void
+mu_agent_check_stop_timeout(const struct mu_config *config, uint32_t index,
+                            const struct mu_verify_options *options, struct mu_report *report)
+{
+    const struct mu_config_resource *resource = &config->resources[index];
+    const struct mu_params_context context = {
+        .config = config, .resource = index, .now_ms = options->now_ms};
+    const struct mu_verify_agent *agent;
+    struct mu_params params;
+
+    if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class != MU_AGENT_OCF ||
+        resource->is_implied || !options->agent || config->op_defaults.count == 0) {
+        return;
+    }
+    agent =
+        options->agent(options->context, resource->class_name, resource->provider, resource->type);
+    mu_params_resolve_values(report->arena, &context, "stop", 0, &params);
+    if (!agent || !params.is_timeout_set || params.is_configured) {
+        return;
+    }
+    for (size_t i = 0; i < agent->actions_count; i++) {
+        const struct mu_verify_action *action = &agent->actions[i];
+        int64_t advised_ms;
+
+        if (strcmp(action->name, "stop") == 0 && action->timeout &&
+            mu_text_parse_duration(action->timeout, &advised_ms) == 0 &&
+            params.timeout_ms < advised_ms) {
+            mu_report_info(report, resource->id,
+                           "resource \"%.80s\": the timeout of %lld s in op_defaults is shorter "
+                           "than the %s that the agent recommends for a stop, so a slow stop can "
+                           "fence the node; add \"op stop timeout=%s\" to the resource",
+                           resource->id, (long long)(params.timeout_ms / 1000), action->timeout,
+                           action->timeout);
+            return;
         }
     }
 }

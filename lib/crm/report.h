@@ -21,7 +21,7 @@ struct mu_word;
 enum { MU_REPORT_TOLD_MAX = 50 };
 
 enum mu_report_severity {
-    MU_REPORT_INFO,    /* Something else was changed along with it. */
+    MU_REPORT_INFO,    /* A side effect, or advice; it affects no exit status. */
     MU_REPORT_WARNING, /* Taken, but it may not do what was meant. */
     MU_REPORT_ERROR,   /* Refused. */
 };

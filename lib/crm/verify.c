@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "crm/acl_check.h"
 #include "crm/agent_check.h"
+#include "crm/apply.h"
 #include "crm/alert_check.h"
 #include "crm/bundle_check.h"
 #include "crm/lease_check.h"
@@ -234,13 +235,17 @@ self_fencing_check(struct verify *verify, const struct mu_config *config)
 }
 
 static void
-schedules_check(struct verify *verify, const struct mu_config *config)
+agent_settings_check(struct verify *verify, const struct mu_config *config)
 {
     size_t errors_count = verify->report->errors_count;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (is_name_wanted(verify, config->resources[i].id)) {
             mu_schedule_check_values(config, i, verify->options, verify->report);
+        }
+        if (is_name_wanted(verify, config->resources[i].id) ||
+            is_name_wanted(verify, mu_apply_default_id(MU_KIND_OP_DEFAULTS))) {
+            mu_agent_check_stop_timeout(config, i, verify->options, verify->report);
         }
     }
     verify->is_wrong |= verify->report->errors_count > errors_count;
@@ -270,7 +275,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     findings_check(verify, cib, config);
     unfencing_check(verify, config);
     self_fencing_check(verify, config);
-    schedules_check(verify, config);
+    agent_settings_check(verify, config);
     if (verify->options->unit_stop) {
         unit_stops_check(verify, config);
     }

@@ -279,7 +279,7 @@ judge_language(struct check *check, const struct mu_doc *doc)
         if (report.items[i].reason == MU_REPORT_REASON_AGENT && has_remote_machine(check)) {
             continue;
         }
-        mu_finding_add(&check->findings,
+        mu_finding_add(report.items[i].severity == MU_REPORT_INFO ? &check->notes : &check->findings,
                        report.items[i].severity == MU_REPORT_ERROR
                            ? MU_RISK_HIGH
                            : MU_RISK_MEDIUM,
