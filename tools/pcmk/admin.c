@@ -12,6 +12,7 @@
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
+#include "tools/common/live.h"
 #include "tools/common/machines.h"
 #include "tools/common/output.h"
 #include "tools/pcmk/classic.h"
@@ -173,12 +174,14 @@ state_find(struct mu_tool *tool, const char *node, const char **ret_state)
     json_t *nodes;
     int code = mu_pcmk_nodes(tool, &nodes);
     const char *coordinator = mu_field_text(nodes, "coordinator");
-    bool is_idle = false;
+    json_t *status = NULL;
 
     if (!code && coordinator && mu_text_casecmp(coordinator, node) == 0) {
-        tool->timeout_ms = 1;
-        code = mu_pcmk_exit_of(mu_client_wait_idle(tool, &is_idle));
-        *ret_state = is_idle ? "S_IDLE" : "S_TRANSITION_ENGINE";
+        code = mu_pcmk_exit_of(mu_live_status(tool, &status));
+        *ret_state = mu_field_is_true(json_object_get(status, "cluster"), "idle")
+                         ? "S_IDLE"
+                         : "S_TRANSITION_ENGINE";
+        json_decref(status);
     } else {
         *ret_state = coordinator ? "S_NOT_DC" : "S_PENDING";
     }
