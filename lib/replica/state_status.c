@@ -7,6 +7,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "model/drain_mark.h"
 #include "model/names.h"
 #include "model/update_mark.h"
 #include "replica/fence.h"
@@ -350,6 +351,55 @@ attributes_fill(const struct mu_state *state, const struct mu_state_node *from,
     }
 }
 
+/* The successor's own history is no evidence: a stop or a fencing erases its promotion. */
+static bool
+is_replaced(const struct mu_state *state, const struct mu_state_history *row)
+{
+    if (row->slot != MU_SLOT_LAST || strcmp(row->op.name, "demote") != 0 ||
+        row->status == MU_OP_STATUS_PENDING || row->rc != MU_RC_OK) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->durations_count; i++) {
+        const struct mu_state_duration *last = &state->durations[i];
+
+        if (last->task == MU_TASK_PROMOTE && last->call_id > row->call_id &&
+            mu_state_find_primitive(state->config, last->name) ==
+                mu_state_find_primitive(state->config, row->op.resource)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds each MU_DRAIN_MARK_REPLACED to the attributes, which stay sorted. */
+static void
+replaced_fill(const struct mu_state *state, uint32_t node_id, struct mu_arena *arena,
+              struct mu_status_node *to)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        struct mu_pair *pairs;
+        const char *name;
+        uint32_t at = 0;
+
+        if (!is_replaced(state, &history->rows[i])) {
+            continue;
+        }
+        name = mu_text_make(arena, MU_DRAIN_MARK_REPLACED "%s", history->rows[i].op.resource);
+        if (mu_pair_find(to->attributes, to->attributes_count, name)) {
+            continue;
+        }
+        pairs = mu_arena_new(arena, struct mu_pair, to->attributes_count + 1);
+        for (uint32_t k = 0; k < to->attributes_count; k++) {
+            pairs[strcmp(to->attributes[k].name, name) < 0 ? at++ : k + 1] = to->attributes[k];
+        }
+        pairs[at] = (struct mu_pair){name, "true"};
+        to->attributes = pairs;
+        to->attributes_count++;
+    }
+}
+
 static void
 node_fill(const struct mu_state *state, const struct mu_state_node *from,
           struct mu_arena *arena, struct mu_status_node *to)
@@ -361,6 +411,7 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
     attributes_fill(state, from, arena, to);
     if (!is_written_off(state, from)) {
         histories_fill(state, from->id, arena, to);
+        replaced_fill(state, from->id, arena, to);
     }
     locks_fill(state, from->id, arena, to);
     membership_fill(state, from, to);

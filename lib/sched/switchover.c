@@ -59,7 +59,7 @@ is_planned(const struct mu_plan *plan, enum mu_task task, uint32_t primitive, ui
 }
 
 /* Tells whether an earlier plan has demoted an instance, and has not stopped it. The record of a
- * failed stop replaces that of the demotion. */
+ * failed stop replaces that of the demotion. An instance that has had a successor is a replica. */
 static bool
 was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             const struct mu_plan_placement *place)
@@ -67,6 +67,7 @@ was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     const struct mu_status_node *node = &snapshot->status->nodes[place->node];
     const char *id = snapshot->config->resources[place->primitive].id;
     const struct mu_status_op *last = NULL;
+    const char *last_id = id;
 
     for (uint32_t i = 0; i < node->resources_count; i++) {
         const struct mu_status_resource *history = &node->resources[i];
@@ -77,8 +78,14 @@ was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             if (op->task == MU_OP_TASK_START || op->task == MU_OP_TASK_STOP ||
                 op->task == MU_OP_TASK_PROMOTE || op->task == MU_OP_TASK_DEMOTE) {
                 last = op;
+                last_id = history->id;
             }
         }
+    }
+    if (last && last->task == MU_OP_TASK_DEMOTE &&
+        mu_pair_find(node->attributes, node->attributes_count,
+                     mu_text_make(arena, MU_DRAIN_MARK_REPLACED "%s", last_id))) {
+        last = NULL;
     }
     return (last && (last->task == MU_OP_TASK_DEMOTE ||
                      (last->task == MU_OP_TASK_STOP && last->rc != MU_RC_OK))) ||

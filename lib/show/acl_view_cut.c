@@ -24,7 +24,7 @@ static size_t
 prefix_length(const char *text, size_t length)
 {
     static const char *const prefixes[] = {"fail-count-", "last-failure-", "master-", MU_DRAIN_MARK,
-                                           MU_DRAIN_MARK_DEMOTED};
+                                           MU_DRAIN_MARK_DEMOTED, MU_DRAIN_MARK_REPLACED};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) &&
