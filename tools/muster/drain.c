@@ -183,6 +183,8 @@ report_one(struct mu_tool *tool, const struct drain *drain,
     } else if (*places) {
         mu_output_format("  %s is running on %s\n", id, places);
     } else {
+        /* The text of a problem would repeat the state. */
+        reason = mu_field_text(now, "reason") ? mu_field_text(now, "reason") : reason;
         mu_output_format("  %s is stopped%s%s\n", id, reason ? ": " : "",
                          reason ? reason : "");
     }
