@@ -164,7 +164,24 @@ class LiveDrill(LabTest):
         self.addCleanup(self.good, "node", "status-attr", "node3", "set", "master-db", "5")
         self.good("node", "status-attr", "node3", "set", "master-db", "-1")
         self.assertIn("promotion score is -1", self.tool("resource", "move", "dbs", "node3").stderr)
+        self.assertIn("cannot promote", self.tool("resource", "move", "dbs", "node3", "force").stderr)
         self.assertEqual(self.configuration(), self.original)
+
+    def test_a_move_reports_a_failed_promotion(self):
+        self.lab.install_agent("Fussy", '#!/bin/sh\n[ "$1 $(uname -n)" != "promote node3" ] || exit 1\n'
+                                        'exec /usr/lib/ocf/resource.d/heartbeat/Stateful "$1"\n')
+        self.lab.muster("node1", "configure", "load", "update", "-", "--wait", text="""
+primitive fussy ocf:lab:Fussy
+clone fussies fussy meta promotable=true
+location fussy-home fussies role=Promoted 100: node2
+location fussy-not-remote fussies -inf: remote1
+""")
+        self.addCleanup(self.good, "configure", "delete", "fussies", "fussy", "--force", "--wait")
+        self.addCleanup(self.good, "resource", "cleanup", "fussies", "--wait")
+        self.addCleanup(self.good, "resource", "clear", "fussies", "--wait")
+        done = self.tool("resource", "move", "fussies", "node3")
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn('failed on node "node3"', done.stderr)
 
     def test_remote_node_and_mandatory_location(self):
         for subject, method in ("remote1", "standby"), ("edge", "ban"):

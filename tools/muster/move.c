@@ -333,7 +333,9 @@ judge(struct mu_cib_edit *edit, struct place *place)
     foresee.is_promoted = place->is_promoted;
     if (!mu_forecast_is_at(&foresee, place->resource, place->node, true)) {
         why = mu_forecast_reason(&foresee, place->resource, place->node);
-        if (!tool->is_forced) {
+        /* The ban would stop the primary for a move that is known to fail. crmsh does that. */
+        if (!tool->is_forced ||
+            (place->is_promoted && place->from && place->is_followed && !mu_muster_is_crm(tool))) {
             return mu_tool_fail(
                 tool,
                 "cannot %s resource \"%s\" %s node \"%s\"%s%s; run "
@@ -457,15 +459,27 @@ change(struct mu_cib_edit *edit, void *context)
     return code;
 }
 
-/* Whether the promoted role of the resource is on the node. */
-static bool
-is_promoted_there(const json_t *status, const struct place *place)
+enum promotion {
+    PROMOTION_NONE,
+    PROMOTION_DONE,
+    PROMOTION_PENDING,
+    PROMOTION_FAILED,
+};
+
+/* Returns how far the promotion on the node has come; of several primitives, the last value in the
+ * enumeration. The status shows the role as soon as the operation starts. */
+static enum promotion
+promotion_find(const json_t *status, const struct place *place)
 {
+    enum promotion found = PROMOTION_NONE;
     const json_t *one;
     size_t i;
 
     json_array_foreach(json_object_get(status, "resources"), i, one)
     {
+        const enum promotion own = mu_field_is_true(one, "failed")          ? PROMOTION_FAILED
+                                   : mu_field_is(one, "pending", "promote") ? PROMOTION_PENDING
+                                                                            : PROMOTION_DONE;
         const json_t *parent;
         const json_t *node;
         size_t k;
@@ -480,12 +494,12 @@ is_promoted_there(const json_t *status, const struct place *place)
         parent = mu_field_is(parent, "kind", "replica") ? parent : one;
         json_array_foreach(json_object_get(parent, "nodes"), k, node)
         {
-            if (mu_text_equal(json_string_value(node), place->node)) {
-                return true;
+            if (mu_text_equal(json_string_value(node), place->node) && own > found) {
+                found = own;
             }
         }
     }
-    return false;
+    return found;
 }
 
 /* Whether every primitive of the resource has started on the node. */
@@ -512,20 +526,25 @@ static bool
 is_over(const json_t *status, void *context)
 {
     const struct place *place = context;
+    const enum promotion promotion =
+        place->is_promoted ? promotion_find(status, place) : PROMOTION_NONE;
 
+    if (promotion != PROMOTION_NONE) {
+        return promotion != PROMOTION_PENDING;
+    }
     if (!place->is_once) {
         return mu_field_is_true(json_object_get(status, "cluster"), "idle") ||
-               (place->is_promoted ? is_promoted_there(status, place) : is_all_there(status, place));
+               (!place->is_promoted && is_all_there(status, place));
     }
-    return (place->is_promoted && is_promoted_there(status, place)) ||
-           !mu_live_is_intended(status, "move", place->resource);
+    return !mu_live_is_intended(status, "move", place->resource);
 }
 
 static int
 tell_promoted(struct mu_tool *tool, const struct place *place,
               const json_t *status, int64_t took_ms)
 {
-    bool is_there = is_promoted_there(status, place);
+    const enum promotion promotion = promotion_find(status, place);
+    bool is_there = promotion == PROMOTION_DONE;
     bool is_held = mu_live_is_intended(status, "move", place->resource);
     char span[MU_TIME_SIZE];
 
@@ -534,6 +553,13 @@ tell_promoted(struct mu_tool *tool, const struct place *place,
                                    place->resource, "role", "Promoted", "node",
                                    place->node, "moved", is_there ? 1 : 0,
                                    "took_ms", (json_int_t)took_ms));
+    if (promotion == PROMOTION_FAILED) {
+        return mu_tool_fail(tool,
+                            "move failed: the promotion of resource \"%s\" failed on node \"%s\", "
+                            "and the cluster might retry it there; run \"muster status\" for the "
+                            "cause, or move the resource to another node",
+                            place->resource, place->node);
+    }
     if (!is_there && !is_held) {
         return mu_tool_fail(tool,
                             "move failed: resource \"%s\" was not promoted on "
