@@ -5,10 +5,41 @@
 
 #include "crm/edit.h"
 #include "model/drain_mark.h"
+#include "replica/feature.h"
+#include "replica/state.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/forecast.h"
+#include "tools/common/snapshot.h"
+
+void
+mu_drain_role_warn_mixed(struct mu_tool *tool, bool is_displaced)
+{
+    enum { WAIT_MS = 2000 };
+    struct mu_state *state;
+    uint32_t coordinator;
+
+    if (tool->file || tool->draft || !mu_snapshot_try(tool, WAIT_MS, &state, &coordinator) ||
+        mu_state_level(state) >= MU_FEATURE_DRAINED_ROLE) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        const struct mu_params_context context = {
+            .config = state->config, .resource = i, .now_ms = state->wall_ms};
+
+        if (state->config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+            mu_params_is_promotable(state->config, i, state->wall_ms) &&
+            mu_drain_mark_needs_stop(&context, is_displaced)) {
+            mu_tool_warn(tool,
+                         "the former primary of resource \"%s\" might not be stopped when the role "
+                         "moves or returns, because a node runs a version before 0.4; if a demotion "
+                         "does not stop writes, move the role with \"muster resource move %s force\" "
+                         "and keep its ban until all nodes are upgraded",
+                         state->config->resources[i].id, state->config->resources[i].id);
+        }
+    }
+}
 
 void
 mu_drain_role_mark(struct mu_tool *tool, const char *node, const char *primitive, const char *home)
@@ -72,6 +103,7 @@ mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t *sta
 {
     struct mu_forecast forecast = {0};
     bool is_predicted = false;
+    bool is_displaced = false;
     const json_t *one;
     size_t i;
 
@@ -92,6 +124,10 @@ mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t *sta
         id = mu_arena_strndup(&tool->arena, id, strcspn(id, ":"));
         if (mu_text_casecmp(home, node) == 0 || may_demote(&forecast, id)) {
             mu_drain_role_mark(tool, node, id, home);
+            is_displaced = true;
         }
+    }
+    if (is_displaced) {
+        mu_drain_role_warn_mixed(tool, true);
     }
 }

@@ -559,6 +559,12 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
     drill.expiries = json_object();
     drill.findings = json_array();
     code = drill_prepare(&drill, argv[0]);
+    for (size_t i = 0; i < drill.services.count && !code; i++) {
+        if (drill.services.items[i].needs_stop) {
+            mu_drain_role_warn_mixed(tool, true);
+            break;
+        }
+    }
     if (!code && tool->is_dry_run) {
         report_print(&drill, stdout);
     } else if (!code) {

@@ -21,6 +21,7 @@
 #include "tools/common/preview.h"
 #include "tools/common/timespec.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/drain_role.h"
 #include "whatif/update_replica.h"
 
 enum {
@@ -449,6 +450,9 @@ change(struct mu_cib_edit *edit, void *context)
         } else if (!tool->is_dry_run) {
             mu_tool_warn(tool, MU_PREVIEW_UNKNOWN);
         }
+    }
+    if (!code && place->is_promoted && !place->from && !place->is_there) {
+        mu_drain_role_warn_mixed(tool, false);
     }
     if (!code && place->is_once && place->is_there) {
         mu_doc_free(edit->doc); /* There is nothing to be done. */

@@ -20,6 +20,7 @@
 #include "tools/common/output.h"
 #include "tools/common/request.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/drain_role.h"
 #include "tools/muster/json_result.h"
 
 /* A change of resources in the configuration. */
@@ -539,7 +540,11 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         (argc == 3 && strcmp(argv[1], "delete") == 0)) {
         change.name = argv[2];
         change.value = argc == 4 ? argv[3] : NULL;
-        return run(tool, &change);
+        code = run(tool, &change);
+        if (!code && set == MU_EDIT_META && strcmp(change.name, "stop-before-promote") == 0) {
+            mu_drain_role_warn_mixed(tool, false);
+        }
+        return code;
     }
     if (argc != 3 || (strcmp(argv[1], "show") != 0 && strcmp(argv[1], "get") != 0)) {
         return mu_tool_usage(tool, "invalid arguments: expected \"RESOURCE set "

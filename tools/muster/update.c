@@ -20,6 +20,7 @@
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/drain_role.h"
 #include "tools/muster/job_options.h"
 #include "tools/muster/update_preview.h"
 #include "tools/muster/update_progress.h"
@@ -204,6 +205,7 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
         mu_tool_warn(tool, "option \"--batch\" has no effect without remote nodes, because members "
                            "are updated one at a time; omit it");
     }
+    mu_drain_role_warn_mixed(tool, true);
     input.facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
     pending = mu_update_step_list_pending(arena, &input, &update);
     code = (tool->is_dry_run ? mu_update_preview_print : forecast_check)(tool, &pending);
