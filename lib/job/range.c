@@ -12,6 +12,10 @@ range_find(const struct mu_job_ranges *ranges, uint32_t part)
     uint32_t low = 0;
     uint32_t high = ranges->count;
 
+    /* A merge and a selection only append. */
+    if (high > 0 && ranges->items[high - 1].first + ranges->items[high - 1].count <= part) {
+        return high;
+    }
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
         const struct mu_job_range *at = &ranges->items[middle];
@@ -142,12 +146,29 @@ mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,
     }
 }
 
+/* Returns an upper bound for the number of ranges in a selection. */
+static uint32_t
+selection_count(const struct mu_job_ranges *ranges, const bool *is_selected, bool value)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < ranges->count; i++) {
+        const bool *flags = is_selected + ranges->items[i].first;
+
+        for (uint32_t k = 0; k < ranges->items[i].count; k++) {
+            count += flags[k] == value && (k == 0 || flags[k - 1] != value);
+        }
+    }
+    return count;
+}
+
 struct mu_job_ranges
 mu_job_ranges_select(const struct mu_job_ranges *ranges, struct mu_arena *arena,
                      const bool *is_selected, bool value)
 {
     struct mu_job_ranges result = {0};
 
+    ranges_reserve(&result, arena, selection_count(ranges, is_selected, value));
     for (uint32_t i = 0; i < ranges->count; i++) {
         struct mu_job_range one = ranges->items[i];
         uint32_t end = one.first + one.count;
