@@ -186,15 +186,34 @@ mu_authorize_request(const struct mu_authorize_client *client,
                                : acl_check(client->view, who, kind, err);
 }
 
+/* Returns a copy of 'cib' without 'section', which is a child of the root or null. */
+static struct mu_doc *
+cib_copy_without(const struct mu_doc *cib, const struct mu_doc_element *section)
+{
+    const struct mu_doc_element *from = mu_doc_root(cib);
+    struct mu_doc *copy = mu_doc_new(mu_doc_name(from));
+    struct mu_doc_element *to = mu_doc_edit(copy, mu_doc_root(copy));
+
+    for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
+        mu_doc_set(to, mu_doc_attribute_name(from, i), mu_doc_attribute_value(from, i));
+    }
+    for (const struct mu_doc_element *one = mu_doc_first_node(from); one;
+         one = mu_doc_next_node(one)) {
+        if (one != section) {
+            mu_doc_append(to, mu_doc_make_copy(copy, one));
+        }
+    }
+    return copy;
+}
+
 /* Returns the patch that puts 'configuration' into 'seen', or null if they are equal. */
 static struct mu_doc *
 patch_make(const struct mu_doc *seen, const struct mu_doc_element *configuration,
            struct mu_arena *scratch)
 {
-    struct mu_doc *full = mu_doc_copy(seen);
+    struct mu_doc *full = cib_copy_without(seen, mu_doc_first(mu_doc_root(seen)));
     struct mu_doc *patch;
 
-    mu_doc_remove(mu_doc_edit(full, mu_doc_first(mu_doc_root(full))));
     mu_doc_append(mu_doc_edit(full, mu_doc_root(full)),
                   mu_doc_make_copy(full, configuration));
     patch = mu_doc_patch_make(scratch, seen, full);
@@ -250,16 +269,12 @@ static int
 config_authorize(struct mu_acl_view *view, struct mu_request *change,
                  struct mu_arena *scratch, struct mu_errbuf *err)
 {
-    struct mu_doc *current = mu_doc_copy(view->cib);
-    const struct mu_doc_element *status =
-        mu_doc_first_named(mu_doc_root(current), "status");
+    struct mu_doc *current =
+        cib_copy_without(view->cib, mu_doc_first_named(mu_doc_root(view->cib), "status"));
     struct mu_doc *wanted;
     struct mu_text_buffer text;
     int rc = -EACCES;
 
-    if (status) {
-        mu_doc_remove(mu_doc_edit(current, status));
-    }
     wanted = config_complete(view, current, change->xml, scratch, err);
     if (wanted) {
         rc = mu_acl_override_check(scratch, current, wanted, &view->user, err);
