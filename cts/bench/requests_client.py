@@ -156,8 +156,10 @@ def run_command(user: str, name: str) -> None:
     elif name.endswith("cib"):
         with connect(user) as link:
             exchange(link, [frame("cib")])
+    elif name.endswith("why"):
+        muster(user, "why", "r1")
     else:
-        muster(user, "status")
+        muster(user, name.split()[-1])
 
 
 def cost_ms(user: str, name: str) -> float:
@@ -186,7 +188,8 @@ def main() -> int:
     missed = 0
     set_role(20)
     print(f"{'COST':24}    root    role   ratio")
-    for name in ("cold status", "repeated status", "cold cib", "repeated cib", "change"):
+    for name in ("cold status", "repeated status", "cold cib", "repeated cib", "cold why",
+                 "cold metrics", "change"):
         root, role = (min(cost_ms(user, name) for _ in range(4)) for user in ("root", "olga"))
         missed += report(name, [root, role, role / root], role / root > RATIO_MAX)
     print(f"{'HOLD':24}    root    role")
