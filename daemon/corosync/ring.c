@@ -22,7 +22,6 @@
 
 enum {
     DISPATCH_COUNT_MAX = 64,   /* Callbacks in one turn of the loop. */
-    DISPATCH_MS_MAX = 5,       /* Each message can cost a run of the scheduler. */
     WINDOW_COUNT_MAX = 64,     /* Messages sent and not seen again. */
     WINDOW_SIZE_MAX = 1 << 20, /* The same in bytes. */
     WINDOW_STUCK_MS = 2000,    /* After this what is out counts as lost. */
@@ -349,7 +348,6 @@ dispatch_check(struct mu_ring *ring, uint32_t count, int events)
 static void
 cpg_is_ready(void *user, int fd, int events)
 {
-    const struct mu_instant deadline = mu_instant_after(mu_clock_now(), DISPATCH_MS_MAX);
     struct mu_ring *ring = user;
     uint32_t count = 0;
 
@@ -359,9 +357,6 @@ cpg_is_ready(void *user, int fd, int events)
                ring, cpg_dispatch(ring->cpg, CS_DISPATCH_ONE_NONBLOCKING),
                "group")) {
         count++;
-        if (mu_instant_is_due(deadline, mu_clock_now())) {
-            break;
-        }
     }
     dispatch_check(ring, count, events);
     mu_ring_flush(ring);
