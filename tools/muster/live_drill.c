@@ -560,7 +560,9 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
     drill.findings = json_array();
     code = drill_prepare(&drill, argv[0]);
     for (size_t i = 0; i < drill.services.count && !code; i++) {
-        if (drill.services.items[i].needs_stop) {
+        const struct mu_live_drill_service *service = &drill.services.items[i];
+
+        if (service->needs_stop || (service->is_promoted && service->is_tested)) {
             mu_drain_role_warn_mixed(tool, true);
             break;
         }
