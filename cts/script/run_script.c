@@ -47,7 +47,7 @@
  *   held                   shows what is planned and would not be safe, and why
  *   locks                  shows what waits for a node that has left
  *   ticket TICKET grant|revoke|standby|activate [SECONDS]
- *                          with a lease that ends after so long
+ *                          with a lease that ends after so long; NAME=VALUE can follow
  *   await-grant            waits until the first ticket is granted, at most for a second
  *   clock NODE SECONDS     its wall clock is set forward, or back if negative
  *   fill NODE SECONDS      its disk is full for so long
@@ -344,6 +344,9 @@ change_ticket(struct script *script, char **words, unsigned count)
     if (count > 3 && state) {
         changes = mu_text_make(&sim->world.arena, "%s\nexpires=%lld", changes,
                                state->wall_ms / 1000 + strtoll(words[3], NULL, 10));
+    }
+    for (unsigned i = 4; i < count; i++) {
+        changes = mu_text_make(&sim->world.arena, "%s\n%s", changes, words[i]);
     }
     mu_sim_client_ticket(sim, words[1], changes);
 }

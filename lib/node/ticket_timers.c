@@ -13,29 +13,47 @@ static int64_t
 remaining_ms(const struct mu_core *core, const struct mu_ticket_timer *timer)
 {
     int64_t now_ms = core->wall_ms < core->state.wall_ms ? core->wall_ms : core->state.wall_ms;
-    int64_t granted_ms = timer->granted_s * 1000;
+    int64_t granted_ms = timer->record.granted_s * 1000;
 
-    return timer->expiry_s * 1000 - (now_ms > granted_ms ? now_ms : granted_ms);
+    return timer->record.expiry_s * 1000 - (now_ms > granted_ms ? now_ms : granted_ms);
+}
+
+static void
+timer_update(const struct mu_core *core, struct mu_ticket_timer *timer,
+             const struct mu_status_ticket *ticket)
+{
+    const struct mu_ticket_record former = timer->record;
+
+    timer->record = mu_ticket_get_record(ticket);
+    if (former.granted_s == timer->record.granted_s && former.expiry_s == timer->record.expiry_s &&
+        (former.is_granted || !ticket->is_granted)) {
+        timer->record.was_leased = former.was_leased;
+    } else if (mu_ticket_has_lease(ticket)) {
+        timer->record.was_leased = true;
+        timer->due = mu_instant_after(core->now, remaining_ms(core, timer));
+    } else if (mu_state_level(&core->state) < MU_FEATURE_TICKET_COMMIT &&
+               former.expiry_s != timer->record.expiry_s &&
+               mu_ticket_is_late(former, timer->record)) {
+        /* Older members accept a late grant. An administrator's grant keeps "expires". */
+        timer->record.was_leased = true;
+        timer->due = core->now;
+    }
 }
 
 static struct mu_ticket_timer *
 timer_get(struct mu_core *core, const struct mu_status_ticket *ticket)
 {
-    struct mu_ticket_timer wanted = {.name = mu_digest_of(ticket->id, strlen(ticket->id)),
-                                     .granted_s = ticket->last_granted_s,
-                                     .expiry_s = mu_ticket_expiry_s(ticket)};
+    const struct mu_digest name = mu_digest_of(ticket->id, strlen(ticket->id));
     struct mu_ticket_timer *timer;
 
     for (size_t i = 0; i < core->ticket_timers.all.count; i++) {
         timer = &core->ticket_timers.all.items[i];
-        if (mu_digest_is_equal(timer->name, wanted.name) && timer->granted_s == wanted.granted_s &&
-            timer->expiry_s == wanted.expiry_s) {
+        if (mu_digest_is_equal(timer->name, name)) {
             return timer;
         }
     }
-    wanted.due = mu_instant_after(core->now, remaining_ms(core, &wanted));
     timer = mu_vec_add(&core->boot_arena, &core->ticket_timers.all);
-    *timer = wanted;
+    *timer = (struct mu_ticket_timer){.name = name, .record = {.term = -1, .expiry_s = INT64_MAX}};
     return timer;
 }
 
@@ -45,7 +63,9 @@ lease_check(struct mu_core *core, const struct mu_status_ticket *ticket)
     struct mu_ticket_timer *timer = timer_get(core, ticket);
 
     timer->is_current = true;
-    if (!mu_instant_is_due(timer->due, core->now) || mu_core_is_deaf(core, core->now)) {
+    timer_update(core, timer, ticket);
+    if (!ticket->is_granted || !timer->record.was_leased ||
+        !mu_instant_is_due(timer->due, core->now) || mu_core_is_deaf(core, core->now)) {
         return;
     }
     timer->due = mu_instant_after(core->now, RESEND_MS);
@@ -65,7 +85,7 @@ mu_ticket_timers_consider(struct mu_core *core)
         return;
     }
     for (uint32_t i = 0; i < core->state.tickets_count; i++) {
-        if (mu_ticket_has_lease(&core->state.tickets[i])) {
+        if (mu_ticket_expiry_s(&core->state.tickets[i]) != INT64_MAX) {
             lease_check(core, &core->state.tickets[i]);
         }
     }

@@ -11,13 +11,13 @@
 
 #include "base/vec.h"
 #include "node/core.h"
+#include "replica/ticket.h"
 
 struct mu_ticket_timer {
     struct mu_digest name; /* Digest of the ticket's id. */
-    int64_t granted_s;
-    int64_t expiry_s;
+    struct mu_ticket_record record;
     struct mu_instant due;
-    bool is_current; /* The state still has this lease. */
+    bool is_current; /* The state still has this ticket. */
 };
 
 struct mu_core_ticket_timers {

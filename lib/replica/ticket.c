@@ -161,15 +161,41 @@ ticket_edit(struct mu_apply *apply, const struct mu_body_request *body,
     return mu_ticket_edit(apply->state->arena, ticket, changes, wall_ms, err);
 }
 
-/* A renewal that arrives after its own end looks like a manual grant. But it follows a lease of the
- * same owner, whereas booth changes the owner when it revokes a ticket. */
-static bool
-is_late_renewal(const struct mu_status_ticket *former, const struct mu_status_ticket *wanted)
+struct mu_ticket_record
+mu_ticket_get_record(const struct mu_status_ticket *ticket)
 {
-    return former && former->last_granted_s >= 0 && expires_after_grant(former) &&
-           wanted->is_granted && mu_ticket_expiry_s(wanted) <= wanted->last_granted_s + 1 &&
-           mu_text_equal_or_null(mu_ticket_get_attribute(former, "owner"),
-                                 mu_ticket_get_attribute(wanted, "owner"));
+    const char *owner = mu_ticket_get_attribute(ticket, "owner");
+    const char *text = mu_ticket_get_attribute(ticket, "term");
+    int64_t term;
+
+    return (struct mu_ticket_record){
+        .owner = owner ? mu_digest_of(owner, strlen(owner)) : mu_digest_of("", 0),
+        .term = text && mu_text_parse_int64(text, &term) == 0 ? term : -1,
+        .granted_s = ticket->last_granted_s,
+        .expiry_s = mu_ticket_expiry_s(ticket),
+        .is_granted = ticket->is_granted,
+        .was_leased = ticket->last_granted_s >= 0 && expires_after_grant(ticket)};
+}
+
+/* By itself, a late grant looks like one of booth's manual mode. Even a positive term proves
+ * nothing, because a ticket keeps its term when it is changed to that mode. */
+bool
+mu_ticket_is_late(struct mu_ticket_record former, struct mu_ticket_record next)
+{
+    if (!next.is_granted || next.expiry_s > next.granted_s + 1) {
+        return false;
+    }
+    /* Only an election raises the term, and manual mode has none. */
+    if (former.term >= 0 && next.term > former.term) {
+        return true;
+    }
+    /* booth changes the owner when it revokes a ticket, so the same owner means a renewal. */
+    if (!mu_digest_is_equal(former.owner, next.owner)) {
+        return false;
+    }
+    /* In manual mode, the owner repeats its "expires", apart from rounding. */
+    return former.was_leased || (!former.is_granted && next.term > 0 && next.expiry_s > 0 &&
+                                 next.expiry_s - 1 > former.expiry_s);
 }
 
 int
@@ -195,7 +221,8 @@ mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body, stru
     if (r < 0) {
         return r;
     }
-    if (mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT && is_late_renewal(ticket, &wanted)) {
+    if (mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT && ticket &&
+        mu_ticket_is_late(mu_ticket_get_record(ticket), mu_ticket_get_record(&wanted))) {
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL, MU_TICKET_EXPIRED_FORMAT,
                        wanted.id);
         wanted.is_granted = false;

@@ -6,10 +6,27 @@
  *
  * The sender of a change commits it; see node/ticket_commit.h. */
 
+#include "base/digest.h"
 #include "replica/apply.h"
 
 #define MU_TICKET_EXPIRED_FORMAT                                                                   \
     "ticket \"%s\" is revoked: its lease has expired; check that boothd is running at this site"
+
+/* What booth has recorded in a ticket. It has no pointers, so it can outlive the state. */
+struct mu_ticket_record {
+    struct mu_digest owner;
+    int64_t term; /* -1: unknown. */
+    int64_t granted_s;
+    int64_t expiry_s;
+    bool is_granted;
+    bool was_leased; /* The last grant had a lease. */
+};
+
+/* Returns the record of 'ticket'. */
+struct mu_ticket_record mu_ticket_get_record(const struct mu_status_ticket *ticket);
+
+/* Returns whether 'next', which follows 'former', grants a lease that has already ended. */
+bool mu_ticket_is_late(struct mu_ticket_record former, struct mu_ticket_record next);
 
 /* Changes a ticket. After an error the state is unchanged. */
 MU_NODISCARD int mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body,
