@@ -39,6 +39,14 @@ class Lease(OnFile):
         self.load("lease-two-nodes")
         self.assertIn("a lease needs a third voter", self.findings()[0][2])
 
+    def test_a_ticket_is_shown_with_its_lease(self):
+        end = "1970-01-01T00:10:00.000Z"
+        for granted, expires, text in ((60, end, f"lease until {end}"), (900, None, "no lease")):
+            self.load("lease", "</status>", '<tickets><ticket_state id="geo" granted="true" '
+                      f'last-granted="{granted}" expires="600"/></tickets></status>')
+            self.assertEqual(self.good("site", "ticket", "show", "geo"), f"geo: granted, {text}\n")
+            self.assertEqual(self.json_of("site", "ticket", "show", "geo")["expires"], expires)
+
     def test_a_simulation_waits_for_the_lease_and_shows_resets(self):
         self.load("lease")
         text = self.good("simulate", "node-down", "n2", "node-down", "n1")

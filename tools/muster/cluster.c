@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/time.h"
+#include "replica/ticket.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/muster_status.h"
@@ -141,6 +143,36 @@ mu_muster_cluster_maintenance(struct mu_tool *tool, int argc, char **argv)
                    NULL});
 }
 
+static void
+ticket_print(struct mu_tool *tool, const struct mu_doc_element *element)
+{
+    const char *granted = mu_doc_get(element, "last-granted");
+    struct mu_pair expires = {"expires", mu_doc_get(element, "expires")};
+    struct mu_status_ticket ticket = {
+        .id = mu_doc_get(element, "id"),
+        .is_granted = mu_text_equal_or_null(mu_doc_get(element, "granted"), "true"),
+        .is_standby = mu_text_equal_or_null(mu_doc_get(element, "standby"), "true"),
+        .attributes = &expires,
+        .attributes_count = expires.value ? 1 : 0};
+    char end[MU_TIME_SIZE] = "";
+    const char *lease = ticket.is_granted && expires.value ? ", no lease" : "";
+
+    if (!granted || mu_text_parse_int64(granted, &ticket.last_granted_s) < 0 ||
+        ticket.last_granted_s < 0 || ticket.last_granted_s == INT64_MAX) {
+        ticket.last_granted_s = -1;
+    }
+    if (mu_ticket_has_lease(&ticket)) {
+        mu_time_format(mu_ticket_expiry_s(&ticket) * 1000, end);
+        lease = ", lease until ";
+    }
+    if (!mu_tool_answer(tool, json_pack("{s:s, s:b, s:b, s:s?}", "ticket", ticket.id, "granted",
+                                        ticket.is_granted, "standby", ticket.is_standby, "expires",
+                                        *end ? end : NULL))) {
+        mu_output_format("%s: %s%s%s%s\n", ticket.id, ticket.is_granted ? "granted" : "revoked",
+                         ticket.is_standby ? ", standby" : "", lease, end);
+    }
+}
+
 static int
 show_tickets(struct mu_tool *tool, const char *ticket)
 {
@@ -156,19 +188,7 @@ show_tickets(struct mu_tool *tool, const char *ticket)
         const char *id = mu_doc_get(one, "id");
 
         if (mu_doc_is(one, "ticket_state") && id && strcmp(id, ticket) == 0) {
-            const char *granted = mu_doc_get(one, "granted");
-            const char *standby = mu_doc_get(one, "standby");
-            bool is_granted = granted && strcmp(granted, "true") == 0;
-            bool is_standby = standby && strcmp(standby, "true") == 0;
-
-            if (!mu_tool_answer(tool,
-                                json_pack("{s:s, s:b, s:b}", "ticket", ticket,
-                                          "granted", is_granted ? 1 : 0,
-                                          "standby", is_standby ? 1 : 0))) {
-                mu_output_format("%s: %s%s\n", ticket,
-                                 is_granted ? "granted" : "revoked",
-                                 is_standby ? ", standby" : "");
-            }
+            ticket_print(tool, one);
             mu_cib_edit_close(&edit);
             return MU_TOOL_OK;
         }
