@@ -223,6 +223,19 @@ START_TEST(a_fencing_note_has_its_attempt_and_only_the_first_has_the_cause)
 }
 END_TEST
 
+START_TEST(a_lease_confirms_no_power_off)
+{
+    fencing_is(MU_FENCE_RUNNING);
+    fence.action = "off";
+    (void)look(2101, false);
+    fence.state = MU_FENCE_DONE;
+    fence.is_by_lease = true;
+    ck_assert_str_eq(text_of(look(3101, false), "text"),
+                     "fencing of node2 (off) by lease: succeeded, but the node might only have "
+                     "been reset");
+}
+END_TEST
+
 /* The figures are what one optimises by; they count from the loss. */
 START_TEST(a_timeline_tells_each_step_in_milliseconds)
 {
@@ -649,6 +662,7 @@ main(void)
     tcase_add_test(all, a_restricted_user_does_not_get_the_resources_of_a_failback);
     tcase_add_loop_test(all, a_timeline_distinguishes_an_unclean_member_from_a_lost_node, 0, 2);
     tcase_add_test(all, a_fencing_note_has_its_attempt_and_only_the_first_has_the_cause);
+    tcase_add_test(all, a_lease_confirms_no_power_off);
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -455,6 +455,9 @@ fence_describe(const struct mu_state_fence *fence, const char *target, bool is_f
     /* A confirmation is stored as a sentence in place of the device. */
     bool is_confirmed = strchr(fence->device, ' ');
     bool is_by_lease = fence->is_by_lease || strcmp(fence->device, MU_LEASE_DEVICE) == 0;
+    const char *progress = fence->is_by_lease && strcmp(fence->action, "off") == 0
+                               ? "succeeded, but the node might only have been reset"
+                               : words[fence->state];
     char attempt[32] = "";
 
     if (fence->attempt > 1 && fence->state != MU_FENCE_CANCELLED && !is_confirmed) {
@@ -465,7 +468,7 @@ fence_describe(const struct mu_state_fence *fence, const char *target, bool is_f
                    : *fence->device && !is_confirmed ? " with device "
                                                      : "",
                    is_confirmed || is_by_lease ? "" : fence->device, attempt,
-                   is_confirmed ? fence->device : words[fence->state], has_failed ? ": " : "",
+                   is_confirmed ? fence->device : progress, has_failed ? ": " : "",
                    has_failed ? fence->reason : "", has_cause ? "; cause: " : "",
                    has_cause ? fence->cause : "");
     mu_phrase_translate_in(text, size);

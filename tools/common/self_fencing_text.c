@@ -96,13 +96,25 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
     return text.data;
 }
 
+/* A hung node cannot power itself off, and its watchdog only resets it. */
+const char *
+mu_self_fencing_text_power(const json_t *fencing)
+{
+    return mu_field_is_true(fencing, "by_lease") && mu_field_is(fencing, "state", "done") &&
+                   mu_field_is(fencing, "action", "off")
+               ? " (power-off unconfirmed: the node might only have been reset)"
+               : "";
+}
+
 const char *
 mu_self_fencing_text_means(const json_t *fencing, struct mu_arena *arena)
 {
     const char *device = mu_field_text(fencing, "device");
 
     if (mu_field_is_true(fencing, "by_lease")) {
-        return mu_field_is(fencing, "state", "retrying") ? "" : " by lease";
+        return mu_field_is(fencing, "state", "retrying")
+                   ? ""
+                   : mu_text_make(arena, " by lease%s", mu_self_fencing_text_power(fencing));
     }
     if (!device) {
         return "";

@@ -19,4 +19,8 @@ const char *mu_self_fencing_text_summarize(const json_t *status, struct mu_arena
  * has failed. */
 const char *mu_self_fencing_text_means(const json_t *fencing, struct mu_arena *arena);
 
+/* Returns, with a separator in front, what is unknown about an "off" that only a lease has proved.
+ * Empty for other entries of the fencing history. */
+const char *mu_self_fencing_text_power(const json_t *fencing);
+
 #endif /* MU_TOOLS_COMMON_SELF_FENCING_TEXT_H */

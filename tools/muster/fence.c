@@ -17,6 +17,7 @@
 #include "tools/common/machines.h"
 #include "tools/common/muster_status.h"
 #include "tools/common/output.h"
+#include "tools/common/self_fencing_text.h"
 #include "tools/muster/commands.h"
 #include "whatif/leases.h"
 
@@ -245,7 +246,7 @@ print_fencing(const json_t *row)
                      target ? target : "a removed node",
                      mu_field_text(row, "state"));
     if (mu_field_is_true(row, "by_lease")) {
-        mu_output_format(", by lease");
+        mu_output_format(", by lease%s", mu_self_fencing_text_power(row));
     } else {
         print_part(row, "device",
                    mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", "

@@ -19,6 +19,7 @@
 #include "tools/common/line_fold.h"
 #include "tools/common/live.h"
 #include "tools/common/output.h"
+#include "tools/common/self_fencing_text.h"
 #include "tools/common/snapshot.h"
 #include "tools/common/table.h"
 #include "tools/muster/balance.h"
@@ -500,11 +501,11 @@ write_fencings(struct answer *answer, const char *node, const char *id)
             continue;
         }
         mu_text_buffer_add(&answer->text,
-                           "  fencing of %s (%s) at %s: %s%s\n    cause: %s\n",
+                           "  fencing of %s (%s) at %s: %s%s%s\n    cause: %s\n",
                            target, action, mu_field_text(one, "asked"),
                            mu_field_text(one, "state"),
                            mu_field_is_true(one, "by_lease") ? " (by lease)" : "",
-                           cause ? cause : "not recorded");
+                           mu_self_fencing_text_power(one), cause ? cause : "not recorded");
         if (mu_field_text(one, "waiting_for")) {
             mu_text_buffer_add(&answer->text, "    waiting for: %s\n",
                                mu_field_text(one, "waiting_for"));

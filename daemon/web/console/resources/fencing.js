@@ -80,7 +80,8 @@ function drawSelfFencing(leases) {
 
 const drawRecent = rows => table("Recent fencing", ["Requested", "Node", "Action", "State", "Device", "Cause"],
   [...rows].sort((a, b) => (b.asked ?? "").localeCompare(a.asked ?? "")).slice(0, RECENT_COUNT).map(row => ({cells: [
-    row.asked ? dateTime(row.asked) : "unknown", row.target ? nodeLink(row.target) : "a removed node", row.action, row.state,
+    row.asked ? dateTime(row.asked) : "unknown", row.target ? nodeLink(row.target) : "a removed node", row.action,
+    row.by_lease && row.action === "off" && row.state === "done" ? "done (power-off unconfirmed)" : row.state,
     row.by_lease ? "lease" : row.device, sentence(row.cause ?? "")]})));
 
 export default () => {
