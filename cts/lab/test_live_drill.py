@@ -182,6 +182,9 @@ location fussy-not-remote fussies -inf: remote1
         done = self.tool("resource", "move", "fussies", "node3")
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn('failed on node "node3"', done.stderr)
+        self.settle()
+        self.assertEqual([one["nodes"] for one in self.status()["resources"]
+                          if one["id"].startswith("fussy:") and one["role"] == "Promoted"], [["node2"]])
 
     def test_remote_node_and_mandatory_location(self):
         for subject, method in ("remote1", "standby"), ("edge", "ban"):

@@ -544,6 +544,34 @@ is_over(const json_t *status, void *context)
 }
 
 static int
+preference_remove(struct mu_cib_edit *edit, void *context)
+{
+    const struct place *place = context;
+    struct mu_report report;
+
+    mu_report_init(&report, &edit->tool->arena);
+    return mu_edit_clear(edit->doc, place->resource, place->node, &report) ? MU_TOOL_FAILED
+                                                                           : MU_TOOL_OK;
+}
+
+/* While the move's constraint exists, the cluster promotes no other instance. */
+static int
+promotion_abandon(struct mu_tool *tool, struct place place)
+{
+    const struct mu_tool_voice voice = mu_tool_hush(tool);
+    const bool is_cancelled = place.is_once && !mu_cib_edit_run(tool, preference_remove, &place);
+
+    mu_tool_speak(tool, voice);
+    return mu_tool_fail(tool,
+                        "move failed: the promotion of resource \"%s\" failed on node \"%s\"; %s; "
+                        "run \"muster status\" for the cause",
+                        place.resource, place.node,
+                        is_cancelled ? "the move is cancelled"
+                                     : "the cluster might retry it until you run \"muster resource "
+                                       "clear\"");
+}
+
+static int
 tell_promoted(struct mu_tool *tool, const struct place *place,
               const json_t *status, int64_t took_ms)
 {
@@ -558,11 +586,7 @@ tell_promoted(struct mu_tool *tool, const struct place *place,
                                    place->node, "moved", is_there ? 1 : 0,
                                    "took_ms", (json_int_t)took_ms));
     if (promotion == PROMOTION_FAILED) {
-        return mu_tool_fail(tool,
-                            "move failed: the promotion of resource \"%s\" failed on node \"%s\", "
-                            "and the cluster might retry it there; run \"muster status\" for the "
-                            "cause, or move the resource to another node",
-                            place->resource, place->node);
+        return promotion_abandon(tool, *place);
     }
     if (!is_there && !is_held) {
         return mu_tool_fail(tool,
