@@ -278,7 +278,7 @@ class Operator:
                 self.note("unlocks", node)
             elif not is_overdue:
                 continue
-            self.run(f"muster resource clear databases {node}; muster resource cleanup db {node}")
+            self.run(f"muster resource clear db {node}; muster resource cleanup db {node}")
 
     def recover(self) -> None:
         """End all faults and overrides; return when the client writes to three copies."""
