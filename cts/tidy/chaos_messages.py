@@ -18,7 +18,7 @@ def faults() -> Iterator[str]:
     code = "".join(path.read_text(encoding="utf-8") for top in ("lib", "daemon", "tools")
                    for path in (TOP / top).rglob("*") if path.suffix in (".c", ".py"))
     code = re.sub(r'"\s+"', "", code)  # Joins adjacent string literals.
-    for name in "cts/chaos/chaos.py", "cts/chaos/soak.py", "cts/chaos/writer.py":
+    for name in "cts/chaos/chaos.py", "cts/chaos/saturation.py", "cts/chaos/writer.py":
         lists = re.findall(r"^\w+_MESSAGES = (\(.*?\))$",
                            (TOP / name).read_text(encoding="utf-8"), re.M | re.S)
         if not lists:

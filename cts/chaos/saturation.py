@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Saturate every core beside an armed cluster, and count the resets.
 
-    sudo MUSTER_TREE=DIR cts/chaos/soak.py --seconds 3600
+    sudo MUSTER_TREE=DIR cts/chaos/saturation.py --seconds 3600
 
 Three nodes without a fence device each run resources, so each watchdog runs. The exit
 status is 0 only if no node was reset and all are still armed.
@@ -46,7 +46,7 @@ def count_trouble(lab: Lab) -> tuple[int, int]:
             count_lines(lab, "corosync/corosync.log", "A processor failed"))
 
 
-def soak(lab: Lab, options: argparse.Namespace) -> str:
+def saturate(lab: Lab, options: argparse.Namespace) -> str:
     """Return the summary."""
     (idle, total), before = read_ticks(), count_trouble(lab)
     spinners = [kernel.fork_helper("spinner", lambda: spin(options.nice))
@@ -85,7 +85,7 @@ def main() -> int:
             for node in lab.nodes for number in range(RESOURCES_PER_NODE)))
         lab.wait(lambda: all(len(lab.files(node, "/run/resource-agents/Dummy-*"))
                              == RESOURCES_PER_NODE for node in lab.nodes), "the resources run")
-        print(soak(lab, options))
+        print(saturate(lab, options))
         lab.wait_armed()
         if lab.resets():
             lab.keep_logs()
