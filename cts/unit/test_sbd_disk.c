@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The guard's disk workers on a file. What sbd would write is written here byte by byte;
- * cts/lab/vm_self_fencing.py compares with the real program. */
+ * cts/vm/self_fencing.py compares with the real program. */
 
 #include <check.h>
 #include <fcntl.h>

@@ -127,7 +127,7 @@ has_identity(const struct mu_guardd_device *device, const char *identity)
            strcmp((const char *)info.identity, identity) == 0;
 }
 
-/* softdog is a timer of the kernel. cts/lab/vm_self_fencing.py times it and QEMU's i6300esb. */
+/* softdog is a timer of the kernel. cts/vm/self_fencing.py times it and QEMU's i6300esb. */
 static bool
 kernel_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
 {
