@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Self-fencing in QEMU guests, with real watchdogs, the real sbd, DRBD and GFS2.
 
-Usage: MUSTER_TREE=TREE vm_self_fencing.py VMLAB_DIRECTORY [SCENARIO...]
+MUSTER_TREE names an installation (make install DESTDIR=DIR). The scenarios are:
 
+  boot       one guest boots, loads its watchdog driver and runs muster
   watchdogs  i6300esb, softdog and iTCO; the commands of sbd on Muster's disk and vice versa
   q35        a frozen guard under the iTCO, which fires at twice its timeout
   storage    two nodes with one SBD disk run DRBD and GFS2 through the loss of either
@@ -14,24 +15,21 @@ Run it on an idle machine: a guest that stalls for 5 s is reset. A failover is t
 on the host, from the disconnection of a guest to the start of a service on another.
 sbd is unpacked into the guests' image, and never runs on this machine."""
 
-import contextlib
+import argparse
 import os
 import re
-import shutil
 import sys
-import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
-from unittest import mock
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import test_systemd  # noqa: E402
-import vm_guides  # noqa: E402
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [HERE, f"{HERE}/../lab"]
+import test_systemd
+from guest_image import WAIT_S, Image, prepare, run_on_host
+from guests import Guest, boot
 
-WAIT_S = 600
 PACKAGES = ["sbd", "drbd-utils", "dlm-controld", "gfs2-utils"]
 # No udev runs. The watchdog of n2 is softdog.
 DEVICES = """[Unit]
@@ -44,18 +42,6 @@ ExecStart=/bin/sh -c 'if [ %H = n2 ]; then modprobe softdog; else modprobe i6300
 ExecStart=/bin/sh -c 'mkdir /dev/misc; cd /dev/misc; ln -s ../dlm-control ../dlm-monitor ../dlm_plock .'
 [Install]
 WantedBy=sysinit.target
-"""
-PREPARE = """set -e
-rm -rf .dockerenv var/log/journal etc/systemd/system/*.wants var/lib/pacemaker/cib/* \\
-    lib/systemd/system/multi-user.target.wants lib/systemd/system/timers.target.wants
-find lib/systemd/system-generators ! -type d -delete
-find lib/systemd/system/sysinit.target.wants -type l ! -name '*journald*' ! -name '*tmpfiles*' -delete
-: >etc/fstab
-: >etc/resolv.conf
-echo DefaultTimeoutStartSec=600 >>etc/systemd/system.conf
-mkdir -p mnt/drbd mnt/gfs2 var/lib/drbd
-systemctl -q --root=. enable test-shell test-devices
-systemctl -q --root=. set-default multi-user.target
 """
 AGENT = """#!/bin/sh
 case $1 in
@@ -112,7 +98,6 @@ printf '[Service]\\nWatchdogSec=0\\nTimeoutStartSec=600\\n' \\
     >/etc/systemd/system/musterd.service.d/slow.conf
 cat /sys/class/watchdog/watchdog0/identity
 """
-Guest = Any  # Of vmlab, which is imported later.
 
 
 def report(text: str) -> None:
@@ -125,7 +110,7 @@ def require(is_true: object, text: str) -> None:
 
 
 def run(guest: Guest, command: str, expected: str = "") -> str:
-    status, output = guest.exec(command, WAIT_S)
+    status, output = guest.exec(command)
     require(status == 0 and re.search(expected, output), f"n{guest.node}: {command}: {output}")
     return str(output)
 
@@ -138,10 +123,6 @@ def configure(guest: Guest, text: str, program: str = "muster") -> None:
     run(guest, f"{program} configure load update - <<'END' && sync\n{text}\nEND")
 
 
-def count_lines(guest: Guest, text: str) -> int:
-    return Path(f"{guest.base}.console").read_text(errors="replace").count(text)
-
-
 def corosync_conf(count: int, totem: str = "") -> str:
     nodes = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 192.0.2.{n}\n}}\n"
                     for n in range(1, count + 1))
@@ -149,53 +130,22 @@ def corosync_conf(count: int, totem: str = "") -> str:
             f"quorum {{\nprovider: corosync_votequorum\ntwo_node: {int(count == 2)}\n}}\n")
 
 
-def make_image(image: test_systemd.Machine) -> None:
-    vmlab = vm_guides.vmlab
-    image.make()
-    require(test_systemd.Systemd.install_into(image), "MUSTER_TREE is not set")
-    vmlab.run("sh", "-c", 'tar -C "$1" --exclude=usr/lib/modules -c usr etc |'
-              ' tar -C "$2" --keep-directory-symlink -x', "sh", vmlab.LAYER, image.root)
-    for path, text in {"usr/local/lib/test-shell": vm_guides.SHELL,
-                       "etc/systemd/system/test-shell.service":
-                           vm_guides.SHELL_UNIT.replace("After=multi-user", "After=basic"),
-                       "etc/systemd/system/test-devices.service": DEVICES,
+def install(image: Image) -> None:
+    files = image.files
+    test_systemd.Systemd.install_into(files)
+    run_on_host("sh", "-c", 'tar -C "$1" --exclude=usr/lib/modules -c usr etc |'
+                ' tar -C "$2" --keep-directory-symlink -x', "sh", image.unpacked, files.root)
+    for path, text in {"etc/systemd/system/test-devices.service": DEVICES,
                        "usr/lib/ocf/resource.d/heartbeat/marker": AGENT,
                        "etc/corosync/authkey": os.urandom(128).hex(),
-                       "usr/local/lib/controld":
-                           Path(vm_guides.HERE, "../../agents/ocf/controld").read_text(),
-                       "etc/drbd.conf": DRBD,
-                       "etc/hosts": "127.0.0.1 localhost\n" + "".join(
-                           f"192.0.2.{n} n{n}\n" for n in (1, 2, 3))}.items():
-        image.write(path, text)
-    os.chmod(image.path("usr/lib/ocf/resource.d/heartbeat/marker"), 0o755)
-    vmlab.run("sh", "-c", PREPARE, cwd=image.root)
-    os.makedirs(f"{vmlab.LAYER}/image", exist_ok=True)
-    vmlab.run("mount", "--bind", image.root, f"{vmlab.LAYER}/image")
-
-
-@contextlib.contextmanager
-def boot(count: int, options: list[str]) -> Iterator[list[Guest]]:
-    vmlab = vm_guides.vmlab
-    plain_run = vmlab.run
-
-    def run_with_options(*words: str) -> None:
-        # With random addresses, QEMU translates a program anew each time that it runs.
-        plain_run(*(word.replace(" quiet ", " quiet norandmaps ") for word in words),
-                  *(options if "qemu-system-x86_64" in words else []))
-
-    guests = [vmlab.Guest(number) for number in range(1, count + 1)]
-    for path in Path(vmlab.DIR).glob("*.raw"):
-        path.unlink()
-    try:
-        for guest in guests:
-            vmlab.run("mkfs.ext4", "-qF", f"{guest.base}-root.raw", "512M")
-            with mock.patch.object(vmlab, "run", run_with_options):
-                guest.start()
-        for guest in guests:
-            guest.wait_boot(seconds=WAIT_S)
-        yield guests
-    finally:
-        vmlab.down()
+                       "usr/local/lib/controld": Path(HERE, "../../agents/ocf/controld").read_text(),
+                       "etc/drbd.conf": DRBD}.items():
+        files.write(path, text)
+    os.chmod(files.path("usr/lib/ocf/resource.d/heartbeat/marker"), 0o755)
+    for path in "mnt/drbd", "mnt/gfs2", "var/lib/drbd":
+        os.makedirs(files.path(path), exist_ok=True)
+    image.finish(["n1", "n2", "n3"], "basic.target")
+    run_on_host("systemctl", "-q", f"--root={files.root}", "enable", "test-devices")
 
 
 def start(guests: list[Guest], units: str, totem: str = "") -> None:
@@ -244,7 +194,7 @@ def find(guests: list[Guest], command: str) -> Guest:
 def lose(guests: list[Guest], victim: Guest, fault: Callable[[], object], name: str) -> None:
     """The victim, which runs the marker, stays paused after its reset; see revive()."""
     def count_starts() -> int:
-        return sum(count_lines(guest, "marker: started") for guest in guests)
+        return sum(guest.console().count("marker: started") for guest in guests)
 
     for guest in guests:
         run(guest, "sync")
@@ -265,7 +215,7 @@ def revive(victim: Guest) -> None:
     boots = victim.boots()
     victim.link("up")
     victim.qmp("cont")
-    victim.wait_boot(boots + 1, WAIT_S)
+    victim.wait_boot(boots + 1)
 
 
 def isolate(guests: list[Guest], name: str) -> Guest:
@@ -450,30 +400,33 @@ def q35(guests: list[Guest]) -> None:
     freeze(guests, "frozen guard, tested iTCO")
 
 
+def check_boot(guests: list[Guest]) -> None:
+    report(run(guests[0], "hostname && cat /sys/class/watchdog/watchdog0/identity /sys/block/vd[abc]/size"
+                          " && muster --version", r"^n1\si6300ESB timer\s16384\s524288\s131072\s"))
+
+
+# With the number of guests.
+SCENARIOS = {"boot": (check_boot, 1), "watchdogs": (watchdogs, 2), "storage": (storage, 2),
+             "disk": (disk, 2), "diskless": (diskless, 3), "q35": (q35, 2)}
+
+
 def main() -> None:
-    scenarios = {"watchdogs": (watchdogs, 2), "storage": (storage, 2), "disk": (disk, 2),
-                 "diskless": (diskless, 3), "q35": (q35, 2)}
-    names = sys.argv[2:] or list(scenarios)
-    if (len(sys.argv) < 2 or not os.path.exists(f"{sys.argv[1]}/vmlab.py")
-            or not set(names) <= set(scenarios)):
-        sys.exit(__doc__)
-    with contextlib.ExitStack() as stack:
-        work = tempfile.mkdtemp(prefix="muster-vm.", dir="/var/tmp")
-        stack.callback(shutil.rmtree, work)
-        vm_guides.vmlab_load(sys.argv[1], work)
-        vmlab = vm_guides.vmlab
-        vmlab.PACKAGES += PACKAGES
-        vmlab.prepare()
-        image = test_systemd.Machine()
-        stack.callback(image.end)
-        make_image(image)
-        stack.callback(vmlab.run, "umount", "--lazy", f"{vmlab.LAYER}/image")
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="default: all")
+    names = parser.parse_args().names or list(SCENARIOS)
+    if not set(names) <= set(SCENARIOS):
+        parser.error("unknown scenario; expected " + ", ".join(SCENARIOS))
+    if os.geteuid() != 0 or not os.environ.get("MUSTER_TREE"):
+        parser.error('requires root and MUSTER_TREE; or run "sudo cts/soak --time 2h vm"')
+    with prepare(PACKAGES) as image:
+        install(image)
         for name in names:
-            scenario, count = scenarios[name]
+            scenario, count = SCENARIOS[name]
             # Without this option, the iTCO of QEMU 7.2 never fires.
             options = ["-global", "ICH9-LPC.noreboot=off"] if name == "q35" else []
-            with boot(count, options) as guests:
+            with boot(image, count, options) as guests:
                 scenario(guests)
+    print(f"{len(names)} passed, 0 failed")
 
 
 if __name__ == "__main__":
