@@ -33,6 +33,7 @@
  *   disk NODE full|ok      its disk has no space for configurations; it has again
  *   force NODE             a client of the node asks for a forced start
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
+ *   leave NODE cluster     it is asked to stop as part of a shutdown of all nodes
  *   cleanup                all that has happened is forgotten
  *   score NODE RESOURCE N  its agent gives this instance a promotion score
  *   refresh RESOURCE NODE  what happened to one resource on one node
@@ -650,7 +651,7 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "thaw", 2)) {
         mu_sim_node_thaw(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "leave", 2)) {
-        const struct mu_event leave = {.type = MU_EVENT_SHUTDOWN};
+        const struct mu_event leave = {.type = MU_EVENT_SHUTDOWN, .is_cluster_shutdown = count > 2};
 
         mu_sim_node_push(sim, node_of(script, words[1]), &leave);
     } else if (is_command(words, count, "start", 2)) {
