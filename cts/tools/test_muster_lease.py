@@ -39,6 +39,15 @@ class Lease(OnFile):
         self.load("lease-two-nodes")
         self.assertIn("a lease needs a third voter", self.findings()[0][2])
 
+    def test_a_wrong_key_has_its_own_remedy(self):
+        for voter, remedy in (("witness", "muster fence witness-key"), ("n2", "authkey")):
+            self.load("lease-witness-gone", "witness: no answer", f"{voter}: wrong key")
+            self.assertIn(remedy, json.dumps(self.json_of("check")["findings"]))
+
+    def test_a_built_in_device_has_a_summary(self):
+        self.assertEqual(self.good("ra", "info", "stonith:fence_watchdog").splitlines()[0],
+                         "fence_watchdog: Self-fencing by watchdog")
+
     def test_a_ticket_is_shown_with_its_lease(self):
         end = "1970-01-01T00:10:00.000Z"
         for granted, expires, text in ((60, end, f"lease until {end}"), (900, None, "no lease")):

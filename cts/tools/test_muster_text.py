@@ -52,6 +52,13 @@ class TextTest(OnFile):
                 self.assertIn('fake="\u00e4"', shown)
                 self.assertIn("cluster-name=a", shown)
 
+    def test_the_attributes_of_an_alert_can_follow_its_selection(self):
+        for rule in ("", "rule #uname eq alpha "):
+            self.load(f"alert log /bin/true select nodes attributes {rule}level=7\n")
+            self.assertIn('name="level" value="7"', self.content())
+            self.assertIn("<select_nodes", self.content())
+            self.assertNotIn("<select_attributes", self.content())
+
     def test_what_stands_in_front_of_xml_is_shown(self):
         for front in ("root@alpha:~# cibadmin -Q\n", "&lt;cib&gt;", "totem {"):
             with self.subTest(front):

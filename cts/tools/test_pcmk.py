@@ -561,6 +561,19 @@ class OnFiles(unittest.TestCase):
         self.call("crm_shadow -b -D new --force")
         self.assertFalse(os.path.exists(f"{self.folder}/shadow.new"))
 
+    def test_the_schema_of_the_file_decides_which_change_is_valid(self):
+        """A cluster accepts this attribute, which the schemas up to 3.9 lack."""
+        change = "cibadmin -M -X '<rsc_location id=\"l\" description=\"preferred\"/>'"
+        for schema, code in (('validate-with="pacemaker-3.9"', 78),
+                             ('validate-with="pacemaker-next"', 78),
+                             ('validate-with="pacemaker-4.0"', 0), ("", 0)):
+            with self.subTest(schema):
+                with open(self.path, "w", encoding="utf-8") as file:
+                    file.write(STATE.replace('validate-with="pacemaker-3.9"', schema))
+                done = self.call(change)
+                self.assertEqual(done.returncode, code, done.stderr)
+                self.assertEqual("preferred" in self.saved(), code == 0)
+
     def test_rules_are_judged_by_their_dates(self):
         cib = """<cib><configuration><rule id="r" boolean-op="and">
             <date_expression id="d" operation="in_range" start="2026-01-01"

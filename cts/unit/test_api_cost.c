@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Expensive requests run in workers, and the shortcuts for ACLs change no result. */
+/* Expensive requests run in workers, and the shortcuts for ACLs change no result.
+ * Permissions hold on the whole way from a request to its response. */
 
 #include <check.h>
 #include <pthread.h>
@@ -10,6 +11,7 @@
 
 #include "api/recorded.h"
 #include "daemon/api/api_private.h"
+#include "model/cib_status.h"
 #include "node/core_private.h"
 #include "show/acl_history.h"
 #include "sys/loop.h"
@@ -93,6 +95,16 @@ on_replay(void *context, const struct mu_recorded_query *query)
     (void)raise((int)strtol(query->name, NULL, 10));
     (void)pause();
     return NULL;
+}
+
+/* The daemon arms a timer here, which a worker does not have. */
+static void
+on_refresh(void *context, bool is_worker)
+{
+    (void)context;
+    if (is_worker == mu_api_worker_is_available(api)) {
+        abort();
+    }
 }
 
 static const struct mu_core *
@@ -530,6 +542,142 @@ START_TEST(most_histories_bypass_the_filter)
 }
 END_TEST
 
+static void
+assert_contains(const char *text, const char *part)
+{
+    ck_assert_msg(text && strstr(text, part), "no %s in: %.500s", part, text ? text : "");
+}
+
+START_TEST(the_host_knows_that_a_worker_refreshes_the_verdict)
+{
+    api->host.outlook_refresh = on_refresh;
+    core->phase = MU_CORE_ACTIVE;
+    core->state.is_plan_dropped = false;
+    core->state.plan_version = core->state.version;
+    ck_assert(mu_core_is_idle(core));
+    assert_contains(ask_worker(&root, ASK("status", "")), "\"r2\"");
+}
+END_TEST
+
+START_TEST(a_worker_lists_the_writers_of_a_large_configuration)
+{
+    struct mu_text_buffer rules;
+
+    assert_contains(ask(api, &root, ASK("writers", "")), "\"result\"");
+    mu_text_buffer_init(&rules, &arena);
+    for (int i = 0; i < 3000; i++) {
+        mu_text_buffer_add(&rules, XPATH("p%d", "read", "/cib"), i);
+    }
+    configure(rules.data);
+    assert_contains(ask_worker(&root, ASK("writers", "")), "\"result\"");
+}
+END_TEST
+
+START_TEST(permissions_exist_before_the_first_configuration)
+{
+    const struct mu_api_credentials viewer = {.uid = 3, .user = "viewer"};
+    struct mu_core *empty = mu_core_new();
+
+    direct->host.context = empty;
+    assert_contains(ask(direct, &olga, ASK("permissions", "")), "\"new_resource\":true");
+    assert_contains(ask(direct, &viewer, ASK("permissions", "")), "\"new_resource\":false");
+    direct->host.context = core;
+    mu_core_free(empty);
+}
+END_TEST
+
+/* Job 1 belongs to root, and waits for resource r2. */
+static void
+job_add(void)
+{
+    static struct mu_job job = {.id = 1, .name = "dump", .user = "root", .queue = "", .node = "",
+                                .resource = "r2", .series = "", .parts = 1, .next = 1};
+
+    core->phase = MU_CORE_ACTIVE;
+    core->state.jobs = (struct mu_jobs){.jobs = &job, .jobs_count = 1, .next_job = 2};
+}
+
+static const char *const job_requests[] = {
+    "\"jobs\"", "\"job-wait\"", "\"job-output\"", "\"job-word\", \"word\": \"cancel\""};
+
+START_TEST(a_hidden_job_is_like_a_missing_one)
+{
+    const char *answers[2];
+
+    job_add();
+    for (int i = 0; i < 2; i++) {
+        answers[i] = ask(direct, &olga, mu_text_make(&arena, "{\"request\": %s, \"id\": %d}",
+                                                     job_requests[_i], i + 1));
+        assert_contains(answers[i], "not found");
+    }
+    ck_assert_str_eq(answers[0], answers[1]);
+}
+END_TEST
+
+START_TEST(a_remote_node_is_referred_to_a_member)
+{
+    const char *request = ASK("job-output", ", \"id\": 1");
+    struct mu_api_credentials remote;
+
+    mu_credentials_make_remote(
+        "w1", &(struct mu_ask){.is_root = true, .may_change = true, .user = "root"}, &remote);
+    configure(WRITE_ALL);
+    job_add();
+    assert_contains(ask(direct, &olga, request), "owner and root");
+    assert_contains(ask(direct, &remote, request), "on a cluster member");
+    assert_contains(ask(direct, &remote, ASK("config", ", \"xml\": \"<configuration/>\"")),
+                    "muster node status-attr");
+}
+END_TEST
+
+START_TEST(a_secret_that_an_attribute_quotes_is_masked)
+{
+    (void)mu_state_set_attribute(&core->state, mu_state_get_node(&core->state, 1), "note",
+                                 "login with swordfish failed");
+    configure(READ_ALL);
+    assert_contains(ask(direct, &root, ASK("cib", "")), "login with swordfish failed");
+    assert_contains(ask(direct, &olga, ASK("cib", "")), "login with [removed] failed");
+    ck_assert(!strstr(output.data, "swordfish") && !strstr(output.data, "hunter2"));
+}
+END_TEST
+
+START_TEST(a_resource_on_a_hidden_node_does_not_appear_stopped)
+{
+    assert_contains(ask(direct, &olga, ASK("cib", "")), "\"status_hidden\":false");
+    configure(XPATH("p", "read", "//resources"));
+    assert_contains(ask(direct, &olga, ASK("cib", "")), "\"status_hidden\":true");
+    assert_contains(ask(direct, &olga, ASK("status", "")), "\"nodes\":[\"(hidden)\"]");
+    assert_contains(output.data, "\"nodes_hidden\":true");
+}
+END_TEST
+
+/* A plan that is made from the CIB would fence it. */
+START_TEST(a_node_outside_corosync_has_no_status_in_the_cib)
+{
+    static const char config[] =
+        "<configuration><crm_config/><nodes><node id='99' uname='former'/></nodes>"
+        "<resources/><constraints/></configuration>";
+    struct mu_span xml = {(const unsigned char *)config, strlen(config)};
+    struct mu_snapshot *snapshot = NULL;
+
+    ck_assert_int_eq(mu_state_set_config(&core->state, xml, NULL), 0);
+    json_decref(mu_show_cib_apart(mu_api_sight_look(direct), true, &arena, &xml));
+    ck_assert_int_eq(mu_cib_status_read_cib(&arena, xml, 0, MU_CONFIG_STRICT, &snapshot, NULL), 0);
+    ck_assert_uint_eq(snapshot->status->nodes_count, NODES);
+}
+END_TEST
+
+START_TEST(a_role_does_not_permit_jobs_to_a_read_only_user)
+{
+    const struct mu_api_credentials viewer = {.uid = 3, .user = "viewer", .groups = "staff\n"};
+    const char *submit = ASK("authorize", ", \"change\": " ASK("job-submit", ", \"job\": {}"));
+
+    configure(WRITE_ALL);
+    assert_contains(ask(direct, &olga, submit), "permitted");
+    assert_contains(ask(direct, &viewer, submit), "permission denied");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -558,6 +706,15 @@ main(void)
     tcase_add_test(tcase, most_histories_bypass_the_filter);
     tcase_add_loop_test(tcase, folded_histories_give_the_same_cib, 0, 2 * COUNT(roles));
     tcase_add_test(tcase, a_long_message_or_query_is_accepted);
+    tcase_add_test(tcase, the_host_knows_that_a_worker_refreshes_the_verdict);
+    tcase_add_test(tcase, a_worker_lists_the_writers_of_a_large_configuration);
+    tcase_add_test(tcase, permissions_exist_before_the_first_configuration);
+    tcase_add_loop_test(tcase, a_hidden_job_is_like_a_missing_one, 0, COUNT(job_requests));
+    tcase_add_test(tcase, a_remote_node_is_referred_to_a_member);
+    tcase_add_test(tcase, a_secret_that_an_attribute_quotes_is_masked);
+    tcase_add_test(tcase, a_resource_on_a_hidden_node_does_not_appear_stopped);
+    tcase_add_test(tcase, a_node_outside_corosync_has_no_status_in_the_cib);
+    tcase_add_test(tcase, a_role_does_not_permit_jobs_to_a_read_only_user);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

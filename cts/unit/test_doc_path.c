@@ -188,6 +188,21 @@ START_TEST(patterns_find_what_libxml2_finds)
 }
 END_TEST
 
+START_TEST(an_expensive_path_is_no_syntax_error)
+{
+    struct mu_doc *wide = mu_doc_new("list");
+    struct mu_errbuf err = {0};
+    struct mu_doc_path all;
+
+    for (unsigned i = 0; i < 400; i++) {
+        (void)mu_doc_add(mu_doc_edit(wide, mu_doc_root(wide)), "a");
+    }
+    ck_assert_int_lt(mu_doc_path_find(wide, "/list/a[../a[../b]]", &arena, &all, &err), 0);
+    ck_assert_msg(strstr(err.text, "simplify the expression"), "%s", err.text);
+    mu_doc_free(wide);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -202,6 +217,7 @@ main(void)
     tcase_add_test(tcase, sec_random_paths_do_no_harm);
     tcase_add_test(tcase, patterns_find_what_libxml2_finds);
     tcase_set_timeout(tcase, 120);
+    tcase_add_test(tcase, an_expensive_path_is_no_syntax_error);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

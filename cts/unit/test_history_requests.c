@@ -96,6 +96,7 @@ static const struct {
     {"{'text':' OK  monitor '}", "4", "null", false},
     {"{'text':'','node':''}", "12345", "null", false},
     {"{'kinds':'plan,configuration'}", "23", "null", false},
+    {"{'kinds':'drill,plan,update'}", "3", "null", false},
     {"{'resource':'web'}", "4", "null", false},
     {"{'resource':'web:0,web2'}", "5", "null", false},
     {"{'node':'n0','routine':false}", "15", "null", false},

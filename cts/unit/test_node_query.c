@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The table of node queries: the strings that release 0.2 sends, their permissions, and
- * the denial of everything else. */
+ * the denial of everything else. The addresses in the reply about a host. */
 
+#include <arpa/inet.h>
 #include <check.h>
 #include <errno.h>
+#include <ifaddrs.h>
 #include <string.h>
 
 #include "api/node_query.h"
 #include "base/text.h"
+#include "daemon/services/host_facts.h"
 
 static const struct {
     const char *wire;
@@ -134,6 +137,48 @@ START_TEST(only_the_named_node_replies)
 }
 END_TEST
 
+int wrap_getifaddrs(struct ifaddrs **ret_list) __asm__("__wrap_getifaddrs");
+void wrap_freeifaddrs(struct ifaddrs *list) __asm__("__wrap_freeifaddrs");
+
+static struct ifaddrs interface;
+
+int
+wrap_getifaddrs(struct ifaddrs **ret_list)
+{
+    *ret_list = &interface;
+    return 0;
+}
+
+void
+wrap_freeifaddrs(struct ifaddrs *list)
+{
+    ck_assert_ptr_eq(list, &interface);
+}
+
+static struct {
+    char name[16];
+    bool is_reported;
+} interfaces[] = {{"eth0", true},     {"br0", true},     {"docker0", false},
+                  {"podman1", false}, {"virbr0", false}, {"cni-podman0", false}};
+
+/* It is the same on every host, so "muster check" would report a duplicate. */
+START_TEST(address_of_a_local_bridge_is_omitted)
+{
+    static struct sockaddr_in address = {.sin_family = AF_INET};
+    const struct mu_exec_config exec = {.run_folder = "."};
+    json_t *facts;
+
+    ck_assert_int_eq(inet_pton(AF_INET, "192.0.2.1", &address.sin_addr), 1);
+    interface.ifa_name = interfaces[_i].name;
+    interface.ifa_addr = (struct sockaddr *)&address;
+    facts =
+        mu_host_facts_make(&(struct mu_host_facts_context){.exec = &exec, .state_directory = "."});
+    ck_assert_uint_eq(json_array_size(json_object_get(facts, "addresses")),
+                      interfaces[_i].is_reported);
+    json_decref(facts);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -147,6 +192,8 @@ main(void)
     tcase_add_test(tcase, no_row_shadows_another);
     tcase_add_test(tcase, node_name_is_bounded);
     tcase_add_test(tcase, only_the_named_node_replies);
+    tcase_add_loop_test(tcase, address_of_a_local_bridge_is_omitted, 0,
+                        sizeof(interfaces) / sizeof(interfaces[0]));
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -87,18 +87,25 @@ change(enum mu_change_source source, const char *text)
 }
 
 static mu_preserve_findings
-apply(const char *text)
+apply_as(const char *text, enum mu_preserve_origin origin)
 {
     mu_preserve_findings findings;
 
     options.proposed = text_apply(text, MU_CRM_PUSH);
     options.current = current;
     options.writers = writers;
-    options.origin =
-        mu_preserve_classify(&arena, (struct mu_span){(const unsigned char *)text, strlen(text)});
+    options.origin = origin;
     findings = mu_preserve_run(&arena, &options);
     (void)commit(options.proposed, MU_SOURCE_FILE);
     return findings;
+}
+
+static mu_preserve_findings
+apply(const char *text)
+{
+    const struct mu_span span = {(const unsigned char *)text, strlen(text)};
+
+    return apply_as(text, mu_preserve_classify(&arena, span));
 }
 
 static const char *
@@ -316,6 +323,18 @@ START_TEST(the_rows_of_deleted_entries_are_limited)
 }
 END_TEST
 
+START_TEST(a_backup_restores_a_target_role)
+{
+    const char *backup;
+
+    (void)change(MU_SOURCE_COMMAND, "primitive web Dummy meta target-role=Stopped");
+    backup = print(MU_CRM_BRIEF);
+    (void)change(MU_SOURCE_COMMAND, "primitive web Dummy meta target-role=Started");
+    (void)apply_as(backup, MU_PRESERVE_BACKUP);
+    ck_assert_str_eq(print(MU_CRM_BRIEF), backup);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -338,6 +357,7 @@ main(void)
     tcase_add_test(cases, a_written_file_can_turn_an_override_on_again);
     tcase_add_test(cases, a_rollback_keeps_the_kind_of_writer);
     tcase_add_test(cases, the_rows_of_deleted_entries_are_limited);
+    tcase_add_test(cases, a_backup_restores_a_target_role);
     suite_add_tcase(suite, cases);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -14,6 +14,7 @@
 #include "base/time.h"
 #include "daemon/recorder/segment_queue.h"
 #include "daemon/recorder/segment_store.h"
+#include "node/core_private.h"
 #include "recording/player.h"
 #include "recording/redact.h"
 #include "sys/segment_list.h"
@@ -28,6 +29,7 @@ static struct mu_recorder recorder;
 static struct mu_errbuf err;
 static atomic_bool is_disk_hung;
 static bool is_disk_broken;
+static unsigned syncs_count;
 
 int real_write(int fd, struct mu_span content) __asm__("__real_mu_atomic_file_write_all");
 int wrap_write(int fd, struct mu_span content) __asm__("__wrap_mu_atomic_file_write_all");
@@ -44,6 +46,7 @@ wrap_write(int fd, struct mu_span content)
 static bool
 emit(void *user, const struct mu_recorder_batch *batch)
 {
+    syncs_count += batch->wants_sync;
     return mu_segment_store_write(user, batch) == 0;
 }
 
@@ -63,6 +66,7 @@ setup(void)
     store = (struct mu_segment_store){
         .directory = mkdtemp(mu_arena_strdup(&arena, "/tmp/muster-recording.XXXXXX")),
         .size_max = 64 << 10};
+    syncs_count = 0;
     core = mu_core_new();
     recorder = (struct mu_recorder){.core = core, .emit = emit, .user = &store};
     mu_recorder_init(&recorder);
@@ -355,6 +359,52 @@ START_TEST(the_size_needs_a_unit)
 }
 END_TEST
 
+/* Without quorum the node is about to be fenced, so it syncs at once. */
+START_TEST(a_change_is_synced_once_while_the_cluster_is_busy)
+{
+    core->phase = MU_CORE_ACTIVE;
+    core->state.is_quorate = _i;
+    mu_state_add_node(&core->state, 1, "n1")->state = MU_NODE_STATE_PENDING;
+    ck_assert(!mu_core_is_idle(core));
+    mu_applied_mark_replaced(core);
+    ck_assert(mu_recorder_step(&recorder, START_MS));
+    mu_recorder_flush(&recorder, START_MS);
+    ck_assert_uint_eq(syncs_count, core->state.is_quorate ? 0 : 1);
+    for (int64_t second = 2; second < 8; second++) {
+        mu_recorder_flush(&recorder, START_MS + second * 1000);
+        ck_assert_uint_eq(syncs_count, 1);
+    }
+}
+END_TEST
+
+START_TEST(a_file_that_a_power_loss_has_zeroed_is_damaged)
+{
+    struct mu_segment_file file;
+    struct mu_segment segment;
+
+    record(0, "first");
+    record(60000, "second");
+    file = list_files().items[1];
+    ck_assert_int_eq(truncate(file.path, 0), 0);
+    ck_assert_int_eq(truncate(file.path, (off_t)file.size), 0);
+    ck_assert_int_eq(mu_segment_read(file.path, &arena, &segment, &err), -ENODATA);
+    ck_assert_ptr_nonnull(strstr(err.text, "damaged"));
+    assert_name_at(0, "first");
+}
+END_TEST
+
+START_TEST(a_wrong_path_and_an_empty_directory_have_their_own_causes)
+{
+    const char *wrong = mu_text_make(&arena, "%s/typo", store.directory);
+    mu_segment_files files;
+
+    ck_assert_int_eq(mu_segment_list_open(wrong, &arena, &files, &err), -ENOENT);
+    ck_assert_ptr_nonnull(strstr(err.text, strerror(ENOENT)));
+    assert_name_at(0, "recording_size=none");
+    assert_name_at(0, "cannot write");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -377,6 +427,9 @@ main(void)
     tcase_add_test(tcase, a_time_that_occurred_twice_is_the_later_one);
     tcase_add_test(tcase, a_broken_disk_keeps_the_old_files);
     tcase_add_loop_test(tcase, times_as_users_type_them, 0, sizeof(times) / sizeof(times[0]));
+    tcase_add_loop_test(tcase, a_change_is_synced_once_while_the_cluster_is_busy, 0, 2);
+    tcase_add_test(tcase, a_file_that_a_power_loss_has_zeroed_is_damaged);
+    tcase_add_test(tcase, a_wrong_path_and_an_empty_directory_have_their_own_causes);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -13,6 +13,7 @@
 #include "model/objects.h"
 #include "replica/earlier.h"
 #include "replica/origin.h"
+#include "replica/removed.h"
 #include "replica/revision.h"
 #include "replica/state.h"
 #include "wire/delta.h"
@@ -507,6 +508,22 @@ START_TEST(changes_are_counted_in_objects)
 }
 END_TEST
 
+/* A forced start keeps the configuration of a returning node, and never applies it. */
+START_TEST(a_resource_of_a_kept_revision_is_not_presumed_active)
+{
+    commit(config(2, 7), "");
+    commit(config(2, 8), "");
+    state.revisions.items[1].author.program = MU_REVISION_KEPT;
+    commit(config(2, 9), "");
+    ck_assert_int_eq(mu_state_set_config(&state, state.config_xml, NULL), 0);
+    mu_removed_load(&state, &arena);
+    ck_assert_uint_eq(state.removed_count, 1);
+    ck_assert_str_eq(state.removed[0].resource, "r7");
+    ck_assert_ptr_nonnull(mu_removed_read_config(&arena, &state, "r7"));
+    ck_assert_ptr_null(mu_removed_read_config(&arena, &state, "r8"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -529,6 +546,7 @@ main(void)
     tcase_add_test(tcase, the_log_goes_with_the_state);
     tcase_add_test(tcase, changes_are_counted_in_objects);
     tcase_add_test(tcase, what_is_cut_out_has_not_changed);
+    tcase_add_test(tcase, a_resource_of_a_kept_revision_is_not_presumed_active);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -14,6 +14,7 @@
 #include "explain/why.h"
 #include "show/hazard.h"
 #include "show/show.h"
+#include "show/timeline.h"
 
 static struct mu_arena arena;
 static struct mu_state state;
@@ -1185,6 +1186,68 @@ START_TEST(broken_utf8_is_replaced_byte_by_byte)
 }
 END_TEST
 
+START_TEST(a_pending_start_or_promotion_is_no_recovery)
+{
+    static const char *const tasks[] = {"monitor", "start", "promote"};
+    const json_t *one;
+    json_t *answer;
+
+    fail_web();
+    place("web", NULL, 1, 1, NULL);
+    before[0].pending_task = tasks[_i];
+    answer = mu_show_status(&sight, &arena);
+    one = find(json_object_get(answer, "problems"), "what", "web");
+    ck_assert_str_eq(text_of(one, "severity"), _i == 0 ? "notice" : "error");
+    ck_assert_int_eq(strstr(text_of(one, "next"), "recovered") != NULL, _i == 0);
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(a_retry_is_advised_only_if_the_lost_job_may_run_again)
+{
+    const struct mu_job job = {
+        .id = 4, .name = "dump", .user = "root", .queue = "", .node = "", .resource = "",
+        .series = "", .parts = 1, .counts.lost = 1, .is_once = _i, .ended_ms = sight.wall_ms};
+    const json_t *one;
+    json_t *answer;
+
+    state.jobs.jobs = mu_arena_copy(&arena, &job, sizeof(job));
+    state.jobs.jobs_count = 1;
+    answer = mu_show_status(&sight, &arena);
+    one = find(json_object_get(answer, "problems"), "what", "jobs");
+    ck_assert_ptr_nonnull(one);
+    ck_assert_str_eq(text_of(one, "clear"), job.is_once ? "(none)" : "muster job retry 4");
+    json_decref(answer);
+}
+END_TEST
+
+/* A forced start confirms the node without a fencing operation. */
+START_TEST(a_failover_completes_after_a_forced_start)
+{
+    struct mu_timeline *timeline = mu_timeline_new();
+    json_t *ended = json_array();
+
+    mu_timeline_begin(timeline, "1", "node3", NULL, sight.wall_ms - 60000);
+    nodes[2].state = MU_NODE_STATE_UNCLEAN;
+    mu_timeline_look(timeline, &sight, ended);
+    ck_assert_uint_eq(json_array_size(ended), 0);
+    nodes[2].state = MU_NODE_STATE_DOWN;
+    nodes[2].was_fenced = true;
+    mu_timeline_look(timeline, &sight, ended);
+    ck_assert_uint_eq(json_array_size(ended), 1);
+    json_decref(ended);
+    mu_timeline_free(timeline);
+}
+END_TEST
+
+static void
+add_recovery_tests(TCase *tcase)
+{
+    tcase_add_loop_test(tcase, a_pending_start_or_promotion_is_no_recovery, 0, 3);
+    tcase_add_loop_test(tcase, a_retry_is_advised_only_if_the_lost_job_may_run_again, 0, 2);
+    tcase_add_test(tcase, a_failover_completes_after_a_forced_start);
+}
+
 int
 main(void)
 {
@@ -1243,6 +1306,7 @@ main(void)
     tcase_add_test(tcase, without_a_configuration_tickets_are_shown);
     tcase_add_loop_test(tcase, broken_utf8_is_replaced_byte_by_byte, 0, 9);
     tcase_add_test(tcase, a_resource_that_is_down_is_not_counted_again_as_a_risk);
+    add_recovery_tests(tcase);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
