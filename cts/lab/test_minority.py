@@ -34,6 +34,10 @@ class Minority(LabTest):
         self.lab.wait(lambda: any(one["target"] == node and one["state"] == "done"
                                   for one in self.status()["fencing"]), f"{node} is fenced")
 
+    def wait_registered(self, node):
+        self.lab.wait(lambda: re.search(r"Flags:.*Qdevice", self.lab.shell(
+            node, "corosync-quorumtool -s || :")), "corosync-qdevice has registered")
+
     def fill_disk_of_node1(self):
         self.lab.stop_daemon("node1")
         self.lab.wait(lambda: not self.lab.processes("node1", "musterd"), "it exits")
@@ -141,10 +145,15 @@ class LastManStanding(Minority):
                       "a majority waits for the node that has made changes alone")
         self.assertEqual([one["state"] for one in self.status("node2")["nodes"]],
                          ["unclean", "pending", "pending"])
+        for node in ("node2", "node3"):
+            self.wait_registered(node)
+        losses = self.lab.log("node2", "corosync/corosync.log").count("non-primary")
         self.good("cluster", "force-start", "--yes", node="node2")
         for node in ("node2", "node3"):
             self.lab.wait(lambda n=node: "Activity blocked" not in self.lab.shell(
                 n, "corosync-quorumtool -s || :"), f"Corosync on {node} has quorum")
+        self.assertEqual(self.lab.log("node2", "corosync/corosync.log").count("non-primary"),
+                         losses, "node3 has given the silent device its votes back")
 
 
 class DeadQuorumDevice(Minority):
@@ -155,8 +164,7 @@ class DeadQuorumDevice(Minority):
     def test_the_survivor_starts_without_it(self):
         self.lab.cut("qnetd")
         self.boot_alone("node1", "node2")
-        self.lab.wait(lambda: re.search(r"Flags:.*Qdevice", self.lab.shell(
-            "node1", "corosync-quorumtool -s || :")), "corosync-qdevice has registered")
+        self.wait_registered("node1")
         self.assertIn("systemctl restart corosync-qdevice",
                       self.done("cluster", "force-start", "--yes").stderr)
         self.wait_running("node1")

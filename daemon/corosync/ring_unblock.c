@@ -31,43 +31,57 @@ device_votes_set(uint32_t votes)
                    CMAP_VALUETYPE_UINT32);
 }
 
+/* A change of any "quorum." key makes Corosync read its configuration again and
+ * multicast the device's votes. Each node, the sender included, later keeps the
+ * larger of that number and its own. The device must therefore lose its votes
+ * before another key changes, or the message would give them back. */
 static cs_error_t
-expected_votes_lower(uint32_t node_id, uint32_t *device_votes)
+quorum_force(votequorum_handle_t handle, uint32_t node_id,
+             uint32_t *device_votes)
 {
     struct votequorum_info info;
-    votequorum_handle_t handle;
-    cs_error_t error = votequorum_initialize(&handle, NULL);
+    cs_error_t error = votequorum_getinfo(handle, node_id, &info);
+    bool lacks_votes;
+    bool must_cancel;
 
-    if (error != CS_OK) {
+    if (error != CS_OK || (info.flags & VOTEQUORUM_INFO_QUORATE) != 0) {
         return error;
     }
-    error = votequorum_getinfo(handle, node_id, &info);
-    if (error == CS_OK && info.total_votes < info.quorum) {
-        /* Corosync expects the votes of a device even while it casts none. */
-        if (info.qdevice_votes > 0 &&
-            (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) == 0) {
-            *device_votes = info.qdevice_votes;
-            error = device_votes_set(0);
-        }
+    lacks_votes = info.total_votes < info.quorum;
+    must_cancel = (info.flags & VOTEQUORUM_INFO_WAIT_FOR_ALL) != 0;
+    /* Corosync expects the votes of a device even while it casts none. */
+    if (lacks_votes && info.qdevice_votes > 0 &&
+        (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) == 0) {
+        struct votequorum_info after;
+
+        *device_votes = info.qdevice_votes;
+        error = device_votes_set(0);
+        /* If the key was 0 already, only another key makes Corosync read it. */
+        must_cancel |= votequorum_getinfo(handle, node_id, &after) != CS_OK ||
+                       after.qdevice_votes > 0;
+    }
+    if (error == CS_OK && must_cancel) {
+        error = key_set("quorum.cancel_wait_for_all", &(uint8_t){1},
+                        sizeof(uint8_t), CMAP_VALUETYPE_UINT8);
+    }
+    if (error == CS_OK && lacks_votes) {
         mu_log(MU_TRACE_WARNING,
                "lowering Corosync's expected votes from %u to %u",
                info.highest_expected, info.total_votes);
-        if (error == CS_OK) {
-            error = votequorum_setexpected(handle, info.total_votes);
-        }
+        error = votequorum_setexpected(handle, info.total_votes);
     }
-    (void)votequorum_finalize(handle);
     return error;
 }
 
 void
 mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
 {
-    cs_error_t error = key_set("quorum.cancel_wait_for_all", &(uint8_t){1},
-                               sizeof(uint8_t), CMAP_VALUETYPE_UINT8);
+    votequorum_handle_t handle;
+    cs_error_t error = votequorum_initialize(&handle, NULL);
 
     if (error == CS_OK) {
-        error = expected_votes_lower(node_id, device_votes);
+        error = quorum_force(handle, node_id, device_votes);
+        (void)votequorum_finalize(handle);
     }
     if (error != CS_OK) {
         mu_log(
