@@ -68,6 +68,7 @@ struct mu_driver {
     struct mu_identity identity; /* Of the cluster, since BOOT. */
     uint32_t device_votes;       /* Taken from the quorum device by a forced start. */
     struct mu_ring_contest contest;
+    int64_t round_ms; /* Corosync's token and consensus timeouts; 0: not known yet. */
     bool is_booted;
     bool is_ring_missed; /* Events came before BOOT: join anew after it. */
     bool is_stepping;

@@ -236,8 +236,14 @@ quorum_step(struct mu_driver *driver, struct mu_event_quorum quorum)
         quorum_log(quorum.is_quorate);
     }
     if (mu_ring_contest_quorum(&driver->contest, &quorum)) {
-        mu_ring_facts_reach(driver->ring_facts, driver->node_id, &event.quorum);
+        uint32_t count = mu_ring_facts_count_linked(driver->ring_facts, driver->node_id);
+
+        /* On a busy node the query can time out. */
+        event.quorum.linked_count =
+            count > 0 ? count : mu_ring_count_answering(driver->ring, quorum.ring);
     }
+    /* A coordinator needs it even if only another member finds the ring contested. */
+    event.quorum.round_ms = driver->round_ms;
     mu_driver_step(driver, &event);
 }
 
@@ -254,11 +260,11 @@ on_ring_event(void *context, struct mu_event *event)
         quorum_step(driver, event->quorum);
         return;
     }
-    mu_driver_step(driver, event);
     if (event->type == MU_EVENT_RING &&
         mu_ring_contest_ring(&driver->contest, &event->ring)) {
         quorum_step(driver, driver->contest.quorum);
     }
+    mu_driver_step(driver, event);
     /* Ahead of the signal: the next message can be another node's request to leave. */
     if (driver->has_cluster_shutdown) {
         driver->has_cluster_shutdown = false;
@@ -270,8 +276,9 @@ on_ring_event(void *context, struct mu_event *event)
 static void
 on_site(void *context, const struct mu_site *site)
 {
-    const struct mu_driver *driver = context;
+    struct mu_driver *driver = context;
 
+    driver->round_ms = site->detection_ms;
     mu_guard_link_take_site(driver->guard, site);
 }
 

@@ -13,6 +13,7 @@ import json
 import os
 import shutil
 import sys
+import time
 import unittest
 
 sys.dont_write_bytecode = True
@@ -130,30 +131,57 @@ property stonith-enabled=true
 
 @unittest.skipUnless(shutil.which("nft"), "nftables is not installed")
 class OneWayLink(LabTest):
-    def losses_seen(self):
-        return sum(self.lab.log(node, "musterd.log").count("left the membership unexpectedly")
-                   for node in self.lab.nodes)
+    """node2 stops hearing node1, so Corosync leaves out one of them."""
 
-    def test_a_node_that_still_answers_rejoins_and_is_not_fenced(self):
-        """node2 stops hearing node1 until Corosync has left out one of them."""
-        lab = self.lab
-        self.good("configure", "load", "update", "-", text="""\
+    @classmethod
+    def prepare_lab(cls):
+        cls.lab.muster("node1", "configure", "load", "update", "-", text="""\
 primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"
 property stonith-enabled=true
 """)
-        self.define("service")
-        running = lab.both("/run/resource-agents/Dummy-service.state")
-        before = self.losses_seen()
-        lab.run("node2", "nft", "-f", "-", text=f"""table inet link {{
-chain in {{ type filter hook input priority 0; ip saddr {lab.node("node1")["address"]} drop; }}
+
+    def count(self, text, log="musterd.log"):
+        return sum(self.lab.log(node, log).count(text) for node in self.lab.nodes)
+
+    def break_link(self):
+        address = self.lab.node("node1")["address"]
+        self.lab.run("node2", "nft", "-f", "-", text=f"""table inet link {{
+chain in {{ type filter hook input priority 0; ip saddr {address} drop; }}
 }}
 """)
-        lab.wait(lambda: self.losses_seen() > before, "a node is left out")
+
+    def test_a_node_that_still_answers_rejoins_and_is_not_fenced(self):
+        lab = self.lab
+        self.define("service")
+        running = lab.both("/run/resource-agents/Dummy-service.state")
+        lost = "left the membership unexpectedly"
+        before = self.count(lost)
+        self.break_link()
+        lab.wait(lambda: self.count(lost) > before, "a node is left out")
         lab.run("node2", "nft", "delete table inet link")
         lab.wait_online(when="again")
         self.settle()
         self.assertEqual(self.status()["fencing"], [])
         self.assertEqual(lab.both("/run/resource-agents/Dummy-service.state"), running)
+        self.check_delay_with_late_daemons()
+
+    def check_delay_with_late_daemons(self):
+        """The coordinator sees its link down, and must rely on the report of node3. The delay
+        is a lower bound, which a slow machine cannot violate."""
+        lab = self.lab
+        down = ("is down", "corosync/corosync.log")
+        before = self.count(*down)
+        for node in lab.nodes:
+            lab.freeze(node, "musterd")
+        # Three rounds of the token and consensus timeouts, plus one second.
+        earliest = time.monotonic() + 3 * 2.2 * lab.token_ms / 1000 + 1
+        self.break_link()
+        lab.wait(lambda: self.count(*down) >= before + 2, "the link is down at both ends")
+        for node in lab.nodes:
+            lab.thaw(node, "musterd")
+        lab.wait(lambda: time.monotonic() > earliest, "the delay has passed")
+        self.assertEqual([one for one in lab.events("power-asked")
+                          if one["monotonic"] < earliest], [])
 
 
 class Fabric(LabTest):

@@ -878,6 +878,14 @@ mu_ring_rejoin(struct mu_ring *ring)
     mu_loop_timer_arm(&ring->resend, mu_clock_now());
 }
 
+uint32_t
+mu_ring_count_answering(const struct mu_ring *ring, struct mu_ring_id id)
+{
+    bool is_current = ring->view.ring.node == id.node && ring->view.ring.seq == id.seq;
+
+    return is_current && ring->pings.is_open ? ring->pings.peers_count + 1 : 0;
+}
+
 const char *
 mu_ring_trouble(const struct mu_ring *ring)
 {

@@ -61,6 +61,10 @@ void mu_ring_evict(struct mu_ring *ring, uint32_t node_id);
  * from the loop. */
 void mu_ring_rejoin(struct mu_ring *ring);
 
+/* Counts the nodes of the ring 'id', and the missing nodes that answered pings
+ * when it began. 0 if it is not the current ring. */
+uint32_t mu_ring_count_answering(const struct mu_ring *ring, struct mu_ring_id id);
+
 /* A sentence while Corosync cannot be used, else null. */
 const char *mu_ring_trouble(const struct mu_ring *ring);
 

@@ -239,19 +239,14 @@ static json_t *
 reach_ask(uint32_t node_id)
 {
     struct mu_ring_map nodes = {0};
-    uint32_t token_ms;
-    uint32_t consensus_ms;
     cmap_handle_t map;
     json_t *reach = NULL;
 
     if (cmap_initialize(&map) != CS_OK) {
         return NULL;
     }
-    if (cmap_get_uint32(map, "runtime.config.totem.token", &token_ms) == CS_OK &&
-        cmap_get_uint32(map, "runtime.config.totem.consensus", &consensus_ms) == CS_OK &&
-        mu_ring_map_read(map, &nodes) == 0) {
-        reach = json_pack("[I, I]", (json_int_t)linked_count(&nodes, node_id),
-                          (json_int_t)token_ms + consensus_ms);
+    if (mu_ring_map_read(map, &nodes) == 0) {
+        reach = json_integer(linked_count(&nodes, node_id));
         mu_ring_map_done(&nodes);
     }
     (void)cmap_finalize(map);
@@ -358,13 +353,12 @@ mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id)
     return answer_await(facts, facts_ask, node_id);
 }
 
-void
-mu_ring_facts_reach(struct mu_ring_facts *facts, uint32_t node_id,
-                    struct mu_event_quorum *quorum)
+uint32_t
+mu_ring_facts_count_linked(struct mu_ring_facts *facts, uint32_t node_id)
 {
     json_t *reach = answer_await(facts, reach_ask, node_id);
+    uint32_t count = (uint32_t)json_integer_value(reach);
 
-    quorum->linked_count = (uint32_t)json_integer_value(json_array_get(reach, 0));
-    quorum->round_ms = json_integer_value(json_array_get(reach, 1));
     json_decref(reach);
+    return count;
 }

@@ -23,8 +23,7 @@ void mu_ring_facts_free(struct mu_ring_facts *facts);
  * muster-api(7), counts; null when Corosync does not answer soon. */
 json_t *mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id);
 
-/* Fills in 'linked_count' and 'round_ms'; 0 when Corosync does not answer soon. */
-void mu_ring_facts_reach(struct mu_ring_facts *facts, uint32_t node_id,
-                         struct mu_event_quorum *quorum);
+/* Counts this node and those with a link that is up; 0 when Corosync does not answer soon. */
+uint32_t mu_ring_facts_count_linked(struct mu_ring_facts *facts, uint32_t node_id);
 
 #endif /* MU_DAEMON_COROSYNC_RING_FACTS_H */
