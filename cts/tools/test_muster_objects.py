@@ -142,11 +142,43 @@ class Objects(OnFile):
                              "ocf:nobody:Nothing")
         self.assertEqual(done.returncode, 0)
         self.assertIn("agent ocf:nobody:Nothing is not installed on this node", done.stderr)
-        # Agents are asked once, and again when they have changed.
-        self.assertTrue(os.path.exists(
-            f"{self.folder}/.cache/muster/agents/" +
-            f"{self.folder}/ocf/resource.d/heartbeat/IPaddr2"[1:]
-            .replace("/", "%")))
+
+    def write_agent(self, name, version, then=""):
+        """Versions have the same size and modification time. Each run is recorded."""
+        os.makedirs(os.path.dirname(f"{self.folder}/{name}"), exist_ok=True)
+        path = self.write(name, f"""#!/bin/sh
+echo {version} >>{self.folder}/runs
+echo '<resource-agent name="A"><parameters><parameter name="version{version}"/></parameters>
+</resource-agent>'
+{then}
+""")
+        os.chmod(path, 0o755)
+        os.utime(path, (1, 1))
+        return path
+
+    def test_cached_metadata_is_valid_only_for_the_file_that_it_came_from(self):
+        def check(version, root="a/b", boot="first"):
+            done = self.run_tool("ra", "info", "ocf:p:A", OCF_ROOT=f"{self.folder}/{root}",
+                                 MUSTER_BOOT_ID=boot)
+            self.assertIn(f"version{version}", done.stdout, done.stderr)
+            with open(f"{self.folder}/runs", encoding="ascii") as runs:
+                return len(runs.readlines())
+
+        agent = "resource.d/p/A"
+        for version, root in enumerate(("older", "a%b", "a/b"), 1):
+            self.write_agent(f"{root}/{agent}", version)
+        self.assertEqual([check(3), check(3)], [1, 1], "the second command uses the cache")
+        check(2, root="a%b")  # Both paths have the same file in the cache.
+        self.assertEqual([check(3), check(3, boot="second")], [3, 4], "another node's entry")
+        check(3)
+        os.rename(f"{self.folder}/a/b", f"{self.folder}/newer")
+        os.rename(f"{self.folder}/older", f"{self.folder}/a/b")
+        check(1)
+        self.write_agent(f"a/b/{agent}", 4)
+        check(4)
+        self.write_agent(f"a/b/{agent}", 5, then=f'mv {self.write_agent("next", 6)} "$0"')
+        check(5)
+        check(6)
 
     @unittest.skipUnless(os.path.exists("/usr/sbin/fence_scsi"),
                          "no fence_scsi is installed")

@@ -356,6 +356,21 @@ START_TEST(agents_tell_what_they_can_reload)
 }
 END_TEST
 
+/* Reproducible builds give all versions of a file the same modification time. */
+START_TEST(replaced_agent_is_asked_again)
+{
+    make_agent("age", "cd $T/resource.d/test; echo >>aged; touch -d @1 aged");
+    make_agent_with("aged", "echo asked >>$T/asked; echo '<resource-agent/>'", "wc -l <$T/asked");
+    for (uint32_t i = 0; i < 2; i++) {
+        start(2 * i + 1, "mail", "age");
+        wait_for(2 * i + 1);
+        start(2 * i + 2, "web", "aged");
+        wait_for(2 * i + 2);
+    }
+    ck_assert_str_eq(outcomes[3].output, "2\n");
+}
+END_TEST
+
 /* What an agent cannot say about itself keeps it from nothing. */
 START_TEST(agent_without_metadata_runs)
 {
@@ -1304,6 +1319,7 @@ main(void)
     tcase_add_test(tcase, reason_is_made_valid_and_short);
     tcase_add_test(tcase, only_an_open_timeout_is_raised_to_the_advice);
     tcase_add_test(tcase, agents_tell_what_they_can_reload);
+    tcase_add_test(tcase, replaced_agent_is_asked_again);
     tcase_add_test(tcase, agent_without_metadata_runs);
     tcase_add_test(tcase, missing_agent_is_not_installed_and_named);
     tcase_add_test(tcase, agent_without_execute_bit_is_not_installed);

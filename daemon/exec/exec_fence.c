@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/panic.h"
 #include "base/text.h"
@@ -25,7 +24,7 @@ enum {
 struct mu_exec_agent {
     struct mu_exec_agent *next;
     char *type;
-    struct timespec changed; /* Of its program: another one may say more. */
+    struct mu_digest stamp; /* Of its program: another one may say more. */
     struct mu_ability ability;
 };
 
@@ -38,43 +37,36 @@ struct mu_exec_list {
     size_t size;
 };
 
-static struct timespec
-agent_changed(struct mu_exec *exec, const char *type)
+static struct mu_digest
+agent_stamp(struct mu_exec *exec, const char *type)
 {
     const struct mu_agent_name name = {.agent_class = MU_AGENT_FENCE,
                                        .type = type};
-    struct timespec changed = {0};
+    struct mu_digest stamp = {0};
     struct mu_errbuf err;
-    struct stat status;
     char *path;
 
-    if (mu_agent_locate(&exec->arena, &exec->config.host, &name, &path, &err) == 0 &&
-        stat(path, &status) == 0) {
-        changed = status.st_mtim;
+    if (mu_agent_locate(&exec->arena, &exec->config.host, &name, &path, &err) == 0) {
+        stamp = mu_agent_read_stamp(path);
     }
     mu_arena_reset(&exec->arena);
-    return changed;
+    return stamp;
 }
 
 static const struct mu_exec_agent *
-agent_find(struct mu_exec *exec, const char *type)
+agent_find(struct mu_exec *exec, const char *type, struct mu_digest stamp)
 {
-    struct timespec changed = agent_changed(exec, type);
-
     for (struct mu_exec_agent *agent = exec->agents; agent;
          agent = agent->next) {
         if (strcmp(agent->type, type) == 0) {
-            return agent->changed.tv_sec == changed.tv_sec &&
-                           agent->changed.tv_nsec == changed.tv_nsec
-                       ? agent
-                       : NULL;
+            return mu_digest_is_equal(agent->stamp, stamp) ? agent : NULL;
         }
     }
     return NULL;
 }
 
 static const struct mu_exec_agent *
-agent_keep(struct mu_exec *exec, const char *type,
+agent_keep(struct mu_exec *exec, const char *type, struct mu_digest stamp,
            const struct mu_ability *ability)
 {
     struct mu_exec_agent *agent = exec->agents;
@@ -90,7 +82,7 @@ agent_keep(struct mu_exec *exec, const char *type,
         agent->next = exec->agents;
         exec->agents = agent;
     }
-    agent->changed = agent_changed(exec, type);
+    agent->stamp = stamp;
     agent->ability = *ability;
     return agent;
 }
@@ -257,8 +249,10 @@ mu_exec_fence_begin(struct mu_exec_op *op)
 {
     static const struct mu_ability unknown;
     bool is_metadata = strcmp(op->request.op.name, "metadata") == 0;
-    const struct mu_exec_agent *agent = agent_find(op->exec, op->request.type);
+    const struct mu_exec_agent *agent;
 
+    op->stamp = agent_stamp(op->exec, op->request.type);
+    agent = agent_find(op->exec, op->request.type, op->stamp);
     op->deadline = op->record.deadline;
     op->plug[0] = '\0';
     if (is_metadata ||
@@ -283,7 +277,7 @@ learn(struct mu_exec_op *op)
     if (op->end == MU_OP_END_EXITED && op->rc == 0 && output &&
         mu_ability_read((struct mu_span){output->data, output->size}, &ability,
                         &err) == 0) {
-        (void)agent_keep(op->exec, op->request.type, &ability);
+        (void)agent_keep(op->exec, op->request.type, op->stamp, &ability);
     } else {
         mu_log(MU_TRACE_WARNING,
                "cannot read the metadata of fence agent \"%s\"; assuming that "
@@ -425,7 +419,7 @@ mu_exec_fence_learn(struct mu_exec_op *op)
                                           .timeout_ms =
                                               INT64_C(3) * LEARN_MS_MAX};
 
-    if (!agent_find(op->exec, op->request.type)) {
+    if (!agent_find(op->exec, op->request.type, agent_stamp(op->exec, op->request.type))) {
         mu_exec_start_own(op->exec, &request);
     }
 }

@@ -5,7 +5,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/panic.h"
 #include "base/text.h"
@@ -24,7 +23,7 @@ struct mu_exec_ocf {
     struct mu_exec_ocf *next;
     struct mu_exec *exec;
     char *name;              /* ocf:PROVIDER:TYPE */
-    struct timespec changed; /* Of its program: another one may say more. */
+    struct mu_digest stamp;  /* Of its program: another one may say more. */
     bool is_asked;           /* The answer is not here yet. */
     struct mu_instant until; /* Ask again then. */
     struct mu_arena arena;   /* Holds the texts of 'reload'. */
@@ -127,16 +126,16 @@ mu_exec_ocf_begin(struct mu_exec_op *op)
                                  op->request.type};
     struct mu_exec_ocf *agent;
     struct mu_errbuf err;
-    struct stat status;
+    struct mu_digest stamp;
     char *path;
 
     if (!(is_concerned(&op->request) ||
           (wants_advice(&op->request) && op->request.op.interval_ms == 0)) ||
         mu_agent_locate(&op->exec->arena, &op->exec->config.host, &name, &path,
-                        &err) < 0 ||
-        stat(path, &status) < 0) {
+                        &err) < 0) {
         return true;
     }
+    stamp = mu_agent_read_stamp(path);
     agent = agent_find(op);
     if (!agent) {
         agent = calloc(1, sizeof(*agent));
@@ -150,10 +149,9 @@ mu_exec_ocf_begin(struct mu_exec_op *op)
         op->exec->ocf_agents = agent;
     }
     if (!agent->is_asked &&
-        (agent->changed.tv_sec != status.st_mtim.tv_sec ||
-         agent->changed.tv_nsec != status.st_mtim.tv_nsec ||
+        (!mu_digest_is_equal(agent->stamp, stamp) ||
          mu_instant_is_due(agent->until, mu_clock_now()))) {
-        agent->changed = status.st_mtim;
+        agent->stamp = stamp;
         agent_ask(agent, op);
     }
     op->is_waiting = agent->is_asked;

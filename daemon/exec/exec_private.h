@@ -54,6 +54,7 @@ struct mu_exec_op {
     int calls_count;
     int call;                    /* Index of the one that runs. */
     bool is_learning;            /* The agent is asked what it can do. */
+    struct mu_digest stamp;      /* Of the agent's program, before it ran. */
     bool is_waiting;             /* Delayed until the agent has said so. */
     char plug[MU_NAME_SIZE_MAX]; /* What the device itself calls the target;
                                     empty: it was not asked. */

@@ -9,6 +9,20 @@
 #include "base/text.h"
 #include "sys/agent_secret.h"
 
+struct mu_digest
+mu_agent_read_stamp(const char *path)
+{
+    struct stat file;
+
+    if (stat(path, &file) == 0) {
+        const uint64_t fields[] = {file.st_dev, file.st_ino, (uint64_t)file.st_size,
+                                   (uint64_t)file.st_ctim.tv_sec, (uint64_t)file.st_ctim.tv_nsec};
+
+        return mu_digest_of(fields, sizeof(fields));
+    }
+    return (struct mu_digest){0};
+}
+
 /* Tells whether a name from the configuration may become part of a path. */
 static int
 name_validate(const char *name, const char *what, struct mu_errbuf *err)

@@ -11,9 +11,11 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/agent.h"
+#include "sys/machine.h"
 #include "tools/common/tool.h"
 
-enum { TEXT_SIZE_MAX = 4 << 20 };
+enum { TEXT_SIZE_MAX = 4 << 20, READ_SIZE = 16384 };
 
 /* Returns the file for an agent; null when there is no place of our own. */
 static char *
@@ -34,27 +36,48 @@ file_of(struct mu_arena *arena, const char *path)
         owner.st_uid != geteuid()) {
         return NULL;
     }
-    file = mu_text_make(arena, "%s%s/muster/agents/%s", home, cache, path + 1);
+    /* Not "agents": releases up to 0.3 trust any file there. */
+    file = mu_text_make(arena, "%s%s/muster/metadata/%s", home, cache, path + 1);
     for (char *one = file + strlen(file) - strlen(path + 1); *one; one++) {
         *one = *one == '/' ? '%' : *one;
     }
     return file;
 }
 
-static bool
-is_older(const struct timespec *a, const struct timespec *b)
+struct mu_agent_cache_entry
+mu_agent_cache_locate(struct mu_arena *arena, const char *path)
 {
-    return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec
-                                  : a->tv_nsec < b->tv_nsec;
+    struct mu_agent_cache_entry entry = {0};
+    struct mu_digest key = mu_agent_read_stamp(path);
+    char boot_id[MU_MACHINE_BOOT_ID_SIZE];
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    char *block = mu_arena_new(arena, char, READ_SIZE);
+    ssize_t part = -1;
+
+    if (fd < 0) {
+        return entry;
+    }
+    /* Two writes within one tick of the clock leave the same stamp. */
+    for (size_t size = 0; size < TEXT_SIZE_MAX && (part = read(fd, block, READ_SIZE)) > 0;
+         size += (size_t)part) {
+        key = mu_digest_keyed(key, block, (size_t)part);
+    }
+    (void)close(fd);
+    if (part >= 0 && mu_machine_boot_id(boot_id)) {
+        key = mu_digest_keyed(key, boot_id, strlen(boot_id));
+        mu_digest_to_text(mu_digest_keyed(key, path, strlen(path)), entry.key);
+        entry.file = file_of(arena, path);
+    }
+    return entry;
 }
 
 int
-mu_agent_cache_get(struct mu_arena *arena, const char *path, char **ret_text,
-                   size_t *ret_size)
+mu_agent_cache_get(struct mu_arena *arena, const struct mu_agent_cache_entry *entry,
+                   char **ret_text, size_t *ret_size)
 {
-    const char *file = file_of(arena, path);
+    const char *file = entry->file;
     int fd = file ? open(file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    struct stat agent;
+    char key[sizeof(entry->key)];
     struct stat kept;
     size_t size = 0;
     ssize_t part = 1;
@@ -62,11 +85,9 @@ mu_agent_cache_get(struct mu_arena *arena, const char *path, char **ret_text,
     if (fd < 0) {
         return -ENOENT;
     }
-    /* The time of the last change of the inode counts: packages give files the
-     * dates of their making. */
-    if (stat(path, &agent) || fstat(fd, &kept) ||
-        !is_older(&agent.st_ctim, &kept.st_mtim) || kept.st_uid != geteuid() ||
-        kept.st_size > TEXT_SIZE_MAX) {
+    if (fstat(fd, &kept) || kept.st_uid != geteuid() || kept.st_size > TEXT_SIZE_MAX ||
+        read(fd, key, sizeof(key)) != (ssize_t)sizeof(key) ||
+        memcmp(key, entry->key, sizeof(key) - 1) != 0) {
         (void)close(fd);
         return -ENOENT;
     }
@@ -77,14 +98,14 @@ mu_agent_cache_get(struct mu_arena *arena, const char *path, char **ret_text,
     }
     (void)close(fd);
     *ret_size = size;
-    return size > 0 ? 0 : -ENOENT;
+    return size > 0 && part == 0 ? 0 : -ENOENT;
 }
 
 void
-mu_agent_cache_put(struct mu_arena *arena, const char *path, const char *text,
-                   size_t size)
+mu_agent_cache_put(struct mu_arena *arena, const struct mu_agent_cache_entry *entry,
+                   const char *text, size_t size)
 {
-    char *file = file_of(arena, path);
+    char *file = entry->file ? mu_arena_strdup(arena, entry->file) : NULL;
     /* Only below a folder that is there: a home may not be ours to fill. */
     char *slash = file ? strstr(file, "/muster/") : NULL;
 
@@ -96,8 +117,9 @@ mu_agent_cache_put(struct mu_arena *arena, const char *path, const char *text,
         *slash = '/';
     }
     if (file) {
+        const char *content = mu_text_make(arena, "%s\n%.*s", entry->key, (int)size, text);
         /* Best effort: next time the agent is asked again. */
-        int error = mu_tool_write_file(file, text, size);
+        int error = mu_tool_write_file(file, content, strlen(content));
 
         (void)error;
     }

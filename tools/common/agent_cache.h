@@ -2,26 +2,34 @@
 #ifndef MU_TOOLS_COMMON_AGENT_CACHE_H
 #define MU_TOOLS_COMMON_AGENT_CACHE_H
 
-/* Agent cache: what agents said about themselves, so that they need not be run
- * again for each command.
+/* Agent cache: stores the metadata of agents, so that not every command runs them.
  *
- * It lies below the person's home folder (XDG_CACHE_HOME, ~/.cache), is used
- * only where that folder is the person's own, and an answer is good as long as
- * the agent's file has not changed since. It is never an error that there is
- * none. */
+ * It is in the user's cache directory (XDG_CACHE_HOME, ~/.cache), if the user owns that. An entry
+ * is valid only for the path, inode, change time and content of the file that it was made from,
+ * and only during the same boot of the same machine: nodes can share a home directory. A missing
+ * cache is never an error. */
 
 #include <stddef.h>
 
 #include "base/arena.h"
 #include "base/attr.h"
+#include "base/digest.h"
 
-/* Returns 0 and what the agent at 'path' said, on 'arena'; -ENOENT when it must
- * be asked. */
-MU_NODISCARD int mu_agent_cache_get(struct mu_arena *arena, const char *path,
-                                    char **ret_text, size_t *ret_size);
+struct mu_agent_cache_entry {
+    char *file;                    /* Null: this agent cannot be cached. */
+    char key[MU_DIGEST_TEXT_SIZE]; /* The first line of a valid file. */
+};
 
-/* Keeps what the agent at 'path' said. */
-void mu_agent_cache_put(struct mu_arena *arena, const char *path,
+/* Returns the entry for the agent at 'path'. Call it before you run the agent, which might be
+ * replaced while it runs. */
+struct mu_agent_cache_entry mu_agent_cache_locate(struct mu_arena *arena, const char *path);
+
+/* Returns 0 and the metadata, on 'arena'; -ENOENT if the agent must be run. */
+MU_NODISCARD int mu_agent_cache_get(struct mu_arena *arena,
+                                    const struct mu_agent_cache_entry *entry, char **ret_text,
+                                    size_t *ret_size);
+
+void mu_agent_cache_put(struct mu_arena *arena, const struct mu_agent_cache_entry *entry,
                         const char *text, size_t size);
 
 #endif /* MU_TOOLS_COMMON_AGENT_CACHE_H */

@@ -343,6 +343,7 @@ int
 mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
                    char **ret_xml, size_t *ret_size, struct mu_errbuf *err)
 {
+    struct mu_agent_cache_entry cached;
     const char *path;
     int error;
 
@@ -381,7 +382,8 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
                       path, strerror(errno));
         return -ENOENT;
     }
-    if (mu_agent_cache_get(arena, path, ret_xml, ret_size) == 0) {
+    cached = mu_agent_cache_locate(arena, path);
+    if (mu_agent_cache_get(arena, &cached, ret_xml, ret_size) == 0) {
         return 0;
     }
     error = strcmp(name->class_name, "ocf") == 0
@@ -395,7 +397,7 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
                       "agent manually to see the error",
                       path, strerror(-error));
     } else {
-        mu_agent_cache_put(arena, path, *ret_xml, *ret_size);
+        mu_agent_cache_put(arena, &cached, *ret_xml, *ret_size);
     }
     return error;
 }
