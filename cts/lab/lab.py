@@ -104,7 +104,7 @@ class Lab:
         self.nodes = place.node_names(count)
         self.command = [PROGRAM, "up", str(count), "--name", self.name,
                         "--owner", str(os.getpid()), "--token", str(token_ms),
-                        *arguments]
+                        "--hermetic", *arguments]
         self.remotes = place.remote_names(remote or 0)
         if remote is not None:
             self.command += ["--remote", str(remote)]

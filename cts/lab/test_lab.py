@@ -308,6 +308,12 @@ except ConnectionRefusedError:
             self.assertEqual(lab.run("node2", "ls", path,
                                      check=False).returncode, 2, path)
 
+    def test_home_directories_are_neither_the_host_s_nor_shared(self):
+        for home in ("/root", "/home"):
+            for other in ("", self.lab.root("node2")):
+                self.assertFalse(os.path.samefile(self.lab.root("node1") + home, other + home))
+        self.assertFalse(self.lab.files("node1", "/root/.profile"))
+
     def test_the_cluster_of_the_machine_is_not_the_lab_s(self):
         """It would start with its services, and show its passwords."""
         folder = "/var/lib/muster"

@@ -19,7 +19,8 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import SKIPPED, pause_since, run_tests  # noqa: E402
+from lab import SKIPPED, pause_since, place, run_tests  # noqa: E402
+from muster_lab.init import HOMES, NodeInit  # noqa: E402
 
 BUILD = os.path.abspath(os.environ.get("MUSTER_BUILD", "."))
 TREE = os.environ.get("MUSTER_TREE")
@@ -27,6 +28,7 @@ KINDS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../lib/base
 BOOT_S = 150
 BOOTS_COUNT = 5
 WAIT_S = 150
+ENVIRONMENT = {"PATH": place.PATH, "HOME": "/root", "USER": "root", "LANG": "C.UTF-8"}
 
 TARGET = """[Unit]
 Requires=basic.target dbus.service
@@ -113,7 +115,18 @@ class Machine:
         self.mount()
         self.write("etc/machine-id", "")
 
+    def hide_host(self):
+        """What users and clusters have left on this machine must not change a result."""
+        upper = f"{self.top}/upper"
+        os.makedirs(f"{upper}/var/lib")
+        for name in HOMES:
+            os.mkdir(f"{upper}/{name}", 0o700 if name == "root" else 0o755)
+            os.setxattr(f"{upper}/{name}", "trusted.overlay.opaque", b"y")
+        for path in filter(os.path.isdir, ("/var/lib/corosync", "/var/lib/pacemaker")):
+            NodeInit.hide_files(path, upper + path)
+
     def make(self):
+        self.hide_host()
         self.mount()
         # The services of this machine are not those of the container.
         for folder in glob.glob(self.path("etc/systemd/system/*.wants")):
@@ -201,7 +214,7 @@ class Machine:
         done = subprocess.run(
             ["nsenter", "-t", str(self.init), "-m", "-u", "-i", "-n", "-p",
              "--", "sh", "-c", command], capture_output=True, text=True,
-            check=False, timeout=timeout)
+            check=False, timeout=timeout, env=ENVIRONMENT)
         if check and done.returncode:
             raise AssertionError(f"{command}: {done.stdout}{done.stderr}")
         return done.stdout.strip()

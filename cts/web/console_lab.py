@@ -63,7 +63,6 @@ def serve(lab: Any, node: str, users: dict[str, str] | None = None) -> str:
     """Creates the accounts on a node and starts muster-web there. Returns its address."""
     script = "for g in muster muster-view; do getent group $g || groupadd -r $g; done\n" \
         "id muster-web || useradd -r -g muster-view muster-web\n"
-    # Nodes share /home with this machine, but each has its own /var/lib.
     for name, group in (users or USERS).items():
         script += f"id {name} || {{ useradd -m -b /var/lib -g {group} {name};" \
             f" echo '{name}:{PASSWORD}' | chpasswd; }}\n"

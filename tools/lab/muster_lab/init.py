@@ -8,6 +8,7 @@ import signal
 import socket
 import stat
 import subprocess
+import sys
 import time
 import uuid
 
@@ -25,6 +26,9 @@ from muster_lab.place import (
 LAYERS = ("etc", "usr", "var/lib", "var/cache", "var/spool", "opt", "srv")
 # What the machine's own cluster knows, its passwords among it, is not the lab's.
 OWN_CLUSTER = {"var/lib": ("corosync", "muster", "pacemaker")}
+# What --hermetic hides as well.
+HOMES = ("root", "home")
+OWN_SETTINGS = {"etc": ("corosync", "muster")}
 # systemd's default pause before it starts a failed service again.
 RESTART_S = 0.1
 RESTART_COROSYNC_SIGNAL = signal.SIGRTMIN + 2
@@ -116,6 +120,8 @@ class NodeInit:
             containers.set_up(self.disk)
         self.mount_log()
         self.mount_tmp()
+        if self.options["hermetic"]:
+            self.mount_homes()
         if has_watchdog(self.options, self.node):
             self.set_up_self_fencing()
         if self.options["has_key"] and not os.path.exists(f"{self.disk}/machine-id"):
@@ -154,7 +160,8 @@ class NodeInit:
         is_new = not os.path.isdir(f"{layer}/upper")
         for part in ("upper", "work"):
             os.makedirs(f"{layer}/{part}", exist_ok=True)
-        for hidden in OWN_CLUSTER.get(name, ()) if is_new else ():
+        own = OWN_CLUSTER | OWN_SETTINGS if self.options["hermetic"] else OWN_CLUSTER
+        for hidden in own.get(name, ()) if is_new else ():
             if os.path.isdir(f"{target}/{hidden}"):
                 self.hide_files(f"{target}/{hidden}",
                                 f"{layer}/upper/{hidden}")
@@ -196,12 +203,26 @@ class NodeInit:
         staging = f"{self.disk}/.tmp"
         os.makedirs(staging, exist_ok=True)
         mount("tmpfs", staging, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777")
-        for path in self.options["share"]:
-            if path.startswith("/tmp/"):
-                target = staging + path[len("/tmp"):]
+        self.mount_private(staging, "/tmp", self.options["share"])
+
+    def mount_homes(self):
+        # This process still imports modules, and Python can be installed in a home directory.
+        shared = [*self.options["share"], os.path.realpath(sys.base_prefix)]
+        for name in HOMES:
+            if os.path.isdir(f"/{name}"):
+                os.makedirs(f"{self.disk}/{name}", exist_ok=True)
+                shutil.copymode(f"/{name}", f"{self.disk}/{name}")
+                self.mount_private(f"{self.disk}/{name}", f"/{name}", shared)
+
+    @staticmethod
+    def mount_private(staging, directory, shared):
+        """Replace 'directory' with 'staging', except for the paths in 'shared'."""
+        for path in shared:
+            if path.startswith(f"{directory}/"):
+                target = staging + path[len(directory):]
                 os.makedirs(target, exist_ok=True)
                 mount(path, target, None, MS_BIND | MS_REC)
-        mount(staging, "/tmp", None, MS_BIND | MS_REC)
+        mount(staging, directory, None, MS_BIND | MS_REC)
 
     @staticmethod
     def make_run_folders():

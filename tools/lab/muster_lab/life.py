@@ -127,7 +127,7 @@ def prepare_options(arguments, places):
         "containers": arguments.containers,
         "daemon": not arguments.no_daemon, "musterd": musterd,
         "trees": trees, "share": share, "in_memory": arguments.in_memory,
-        "environment": environment,
+        "environment": environment, "hermetic": arguments.hermetic,
         "network": arguments.network, "token_ms": arguments.token,
         "wait_for_all": arguments.wait_for_all,
         "quorum_device": arguments.quorum_device,
