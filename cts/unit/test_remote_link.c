@@ -33,7 +33,10 @@ static struct peer {
     struct mu_exec_result probe_result; /* Replaces the usual one if it has an exit code. */
     struct mu_exec_result stop_result;
     uint64_t run_number; /* Of the newest job run that it was given. */
+    struct mu_span held_result; /* Of the start, with 'holds_start'. */
+    uint32_t targets_count;     /* The resources that it is to measure. */
     unsigned opens_count;
+    bool holds_start;
     bool is_unresolved;
     bool is_silent;
     bool is_deaf;
@@ -85,6 +88,10 @@ peer_run(const struct mu_link_frame *frame)
         peer->stopped_password = password;
     } else if (strcmp(request->op.name, "start") == 0) {
         peer->started_password = password;
+        if (peer->holds_start) {
+            peer->held_result = mu_link_frame_encode(&arena, &done);
+            return;
+        }
     }
     if (frame->run.sequence != 0 || !peer->ignores_monitors) {
         peer_send(done);
@@ -108,6 +115,7 @@ peer_work(struct mu_span payload)
 
     ck_assert(mu_work_decode(payload, &arena, &work));
     if (work.type == MU_WORK_MEASURE) {
+        peer->targets_count = work.measure.targets.count;
         peer_send_work(
             (struct mu_work){.type = MU_WORK_LOAD, .bytes = mu_load_encode(&load, &arena)});
     } else if (work.type == MU_WORK_BEGIN) {
@@ -357,6 +365,18 @@ START_TEST(secrets_go_only_where_the_resource_may_run)
     configure(NULL, "100");
     pass(5000);
     ck_assert_pstr_eq(peer->started_password, "hunter2");
+}
+END_TEST
+
+START_TEST(a_resource_that_starts_slowly_is_measured)
+{
+    peer->holds_start = true;
+    configure(NULL, "100");
+    pass(5000);
+    ck_assert_uint_eq(peer->targets_count, 0);
+    peer_send_bytes(peer->held_result);
+    pass(3000);
+    ck_assert_uint_eq(peer->targets_count, 1);
 }
 END_TEST
 
@@ -724,6 +744,7 @@ main(void)
     tcase_add_loop_test(tcase, secrets_go_only_where_the_resource_may_run, 0, 2);
     tcase_add_loop_test(tcase, a_violation_closes_the_link_and_the_node_is_connected_again, 0, 7);
     tcase_add_loop_test(tcase, a_stop_that_fails_without_secrets_has_a_way_out, 0, 2);
+    tcase_add_test(tcase, a_resource_that_starts_slowly_is_measured);
     tcase_add_test(tcase, an_exit_reason_is_recorded_without_control_characters);
     tcase_add_test(tcase, only_the_present_executor_passes_on_a_change);
     tcase_add_test(tcase, a_failing_name_service_is_no_silence_of_the_node);

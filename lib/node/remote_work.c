@@ -440,11 +440,13 @@ static void
 tick(struct mu_core *core)
 {
     struct mu_core_remote_work *all = &core->remote_work;
-    bool is_changed = all->tick_version != core->state.version;
+    /* The expected result of a start or stop changes the targets, but not the state's version. */
+    uint64_t version = core->state.version + (uint64_t)core->state.next_call_id;
+    bool is_changed = all->tick_version != version;
     size_t kept = 0;
 
     all->tick = mu_instant_after(core->now, TICK_MS);
-    all->tick_version = core->state.version;
+    all->tick_version = version;
     for (size_t i = 0; i < all->nodes.count; i++) {
         struct mu_remote_work_node *node = all->nodes.items[i];
         uint32_t node_id = node->runs.node_id;

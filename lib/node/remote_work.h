@@ -42,7 +42,7 @@ struct mu_core_remote_work {
     bool had_runs;            /* The job table had runs at 'seen'. */
     struct mu_instant due;    /* The earliest of the nodes. */
     struct mu_instant tick;   /* When all nodes are visited next. */
-    uint64_t tick_version;    /* Of the state at the last visit. */
+    uint64_t tick_version;    /* Of the state and its history at the last visit. */
     struct mu_instant unquorate_since; /* Or 0. */
 };
 
