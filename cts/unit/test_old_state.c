@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A cluster starts from the state directories that earlier releases have written.
+/* A cluster starts from the state directories that earlier releases have
+ * written.
  *
- * Each directory in cts/stored is /var/lib/muster of a cluster of one node, after that release
- * has configured the resource "web". Release 0.2 has also stored a ticket and two jobs.
- * Never write them again with a later release. */
+ * This test starts node1 of an archive in cts/stored alone, without root. The
+ * tests in cts/promises start all nodes, and compare the whole state. */
 
 #include <check.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "base/vec.h"
@@ -19,9 +20,18 @@
 
 static const struct {
     const char *name;
+    const char *directory; /* The state directory within the archive. */
+    uint32_t config_epoch;
     uint32_t tickets_count;
     uint32_t jobs_count;
-} releases[] = {{.name = "0.1"}, {.name = "0.2", .tickets_count = 1, .jobs_count = 2}};
+} releases[] = {
+    {.name = "0.1", .directory = "node1/muster", .config_epoch = 5},
+    {.name = "0.2",
+     .directory = "node1/muster",
+     .config_epoch = 9,
+     .tickets_count = 3,
+     .jobs_count = 15},
+};
 
 static struct mu_arena arena;
 static struct mu_core *core;
@@ -32,14 +42,16 @@ static void
 effect_perform(const struct mu_effect *effect)
 {
     if (effect->type == MU_EFFECT_PERSIST) {
-        *mu_vec_add(&arena, &events) = (struct mu_event){
-            .type = MU_EVENT_STORED, .stored.persist_id = effect->persist.persist_id};
+        *mu_vec_add(&arena, &events) =
+            (struct mu_event){.type = MU_EVENT_STORED,
+                              .stored.persist_id = effect->persist.persist_id};
     } else if (effect->type == MU_EFFECT_SEND) {
         struct mu_span bytes = effect->send.bytes;
 
         bytes.data = mu_arena_copy(&arena, bytes.data, bytes.size);
         *mu_vec_add(&arena, &events) = (struct mu_event){
-            .type = MU_EVENT_MESSAGE, .message = {.node_id = 1, .pid = 100, .bytes = bytes}};
+            .type = MU_EVENT_MESSAGE,
+            .message = {.node_id = 1, .pid = 100, .bytes = bytes}};
     }
 }
 
@@ -83,29 +95,33 @@ cluster_start(const struct mu_store_content *content)
                                     .ring_nodes_count = 1,
                                     .members = &member,
                                     .members_count = 1}});
-    step((struct mu_event){.type = MU_EVENT_QUORUM, .quorum = {.ring = ring, .is_quorate = true}});
+    step((struct mu_event){.type = MU_EVENT_QUORUM,
+                           .quorum = {.ring = ring, .is_quorate = true}});
     for (int i = 0; i < 5; i++) {
         now.ms += 1000;
         step((struct mu_event){.type = MU_EVENT_TIMER});
     }
 }
 
-/* Opening a store writes to it. */
+/* Returns the path of the state directory. */
 static char *
-release_copy(const struct mu_stage *stage, const char *name)
+release_unpack(struct mu_stage *stage, const char *name, const char *directory)
 {
     const char *top = getenv("srcdir");
-    char program[] = "cp";
-    char options[][24] = {"-R", "--no-preserve=mode"};
+    char program[] = "tar";
+    char options[][24] = {"--no-same-owner", "-xzf", "-C"};
     char source[1024];
     char *target = mu_arena_new(&arena, char, 128);
-    char *const arguments[] = {program, options[0], options[1], source, target, NULL};
+    char *const arguments[] = {program,    options[0],    options[1], source,
+                               options[2], stage->folder, NULL};
     int status;
     pid_t pid;
 
-    (void)mu_text_format(source, sizeof(source), "%s/cts/stored/%s", top ? top : ".", name);
-    (void)mu_text_format(target, 128, "%s/state", stage->folder);
-    ck_assert_int_eq(posix_spawnp(&pid, program, NULL, NULL, arguments, (char *[]){NULL}), 0);
+    (void)mu_text_format(source, sizeof(source), "%s/cts/stored/%s.tar.gz",
+                         top ? top : ".", name);
+    (void)mu_text_format(target, 128, "%s/%s", stage->folder, directory);
+    ck_assert_int_eq(
+        posix_spawnp(&pid, program, NULL, NULL, arguments, environ), 0);
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(status, 0);
     return target;
@@ -130,7 +146,8 @@ START_TEST(configuration_tickets_and_jobs_are_restored)
     mu_arena_init(&arena, 1 << 28);
     mu_stage_open(&stage, "old_state");
     config.loop = stage.loop;
-    config.folder = release_copy(&stage, releases[_i].name);
+    config.folder =
+        release_unpack(&stage, releases[_i].name, releases[_i].directory);
     ck_assert_int_eq(mu_store_open(&config, &store, NULL), 0);
     ck_assert_int_eq(mu_store_load(store, &content, NULL), 0);
     ck_assert(!content.is_damaged);
@@ -140,8 +157,9 @@ START_TEST(configuration_tickets_and_jobs_are_restored)
     state = mu_core_get_state(core);
     ck_assert_int_eq(mu_core_get_phase(core), MU_CORE_ACTIVE);
     ck_assert(state->is_complete);
-    ck_assert_int_eq(state->config_epoch, 2);
-    ck_assert_uint_ne(mu_state_find_primitive(state->config, "web"), MU_CONFIG_NONE);
+    ck_assert_int_eq(state->config_epoch, releases[_i].config_epoch);
+    ck_assert_uint_ne(mu_state_find_primitive(state->config, "db"),
+                      MU_CONFIG_NONE);
     ck_assert_uint_eq(state->tickets_count, releases[_i].tickets_count);
     ck_assert_uint_eq(state->jobs.jobs_count, releases[_i].jobs_count);
     mu_core_free(core);
