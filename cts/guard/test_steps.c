@@ -492,6 +492,17 @@ START_TEST(the_tie_breaker_is_blamed_only_where_it_decides)
 }
 END_TEST
 
+/* The other node grants the lease, but never stores the binding. */
+START_TEST(the_voters_get_time_to_store_a_binding)
+{
+    order_send();
+    rounds_answer(2, 1);
+    ck_assert_str_eq(report.problem, "the voters are still storing that the node is armed");
+    rounds_answer(20, 1);
+    ck_assert_ptr_nonnull(strstr(report.problem, "check their state directories"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -519,6 +530,7 @@ main(void)
     tcase_add_test(tcase, only_an_empty_node_tests_its_watchdog);
     tcase_add_test(tcase, no_proof_comes_before_the_least_wait);
     tcase_add_loop_test(tcase, the_tie_breaker_is_blamed_only_where_it_decides, 0, 2);
+    tcase_add_test(tcase, the_voters_get_time_to_store_a_binding);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -41,6 +41,7 @@ static struct fake_unit fake_units[] = {
     {"stuck.service", "loaded", "inactive", "dead"},
     {"mortal.service", "loaded", "inactive", "dead"},
     {"running.service", "loaded", "active", "running"},
+    {"contested.service", "loaded", "active", "running"},
 };
 
 static const char *fake_top;
@@ -152,6 +153,11 @@ fake_job_start(sd_bus_message *message, const char *state)
     }
     if (strcmp(name, "stillborn.service") == 0) {
         snprintf(end->state, sizeof(end->state), "inactive");
+    }
+    /* Another client's restart replaces the first job, and follows the second. */
+    if (strcmp(name, "contested.service") == 0 && end->id <= 2) {
+        snprintf(end->result, sizeof(end->result), "%s", end->id == 1 ? "canceled" : "done");
+        snprintf(end->state, sizeof(end->state), "active");
     }
     if (strcmp(name, "stuck.service") == 0) {
         free(end);
@@ -674,6 +680,14 @@ START_TEST(without_a_bus_units_are_not_installed)
 }
 END_TEST
 
+START_TEST(stop_is_repeated_when_another_client_restarts_the_unit)
+{
+    ck_assert_int_eq(run("contested", "stop")->rc, 0);
+    ck_assert_uint_eq(calls_count("contested.service"), 3);
+    ck_assert_int_eq(run("contested", "monitor")->rc, 7);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -702,6 +716,7 @@ main(void)
     tcase_add_test(tcase, crash_of_a_unit_is_told_at_once_and_once);
     tcase_add_test(tcase, lost_bus_is_connected_to_again);
     tcase_add_test(tcase, without_a_bus_units_are_not_installed);
+    tcase_add_test(tcase, stop_is_repeated_when_another_client_restarts_the_unit);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

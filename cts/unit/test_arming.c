@@ -414,16 +414,37 @@ START_TEST(a_node_on_which_a_user_can_start_a_resource_is_not_empty)
 }
 END_TEST
 
+/* Tells whether the core has sent 'text' since the queue had 'first' events. */
+static bool
+has_sent(size_t first, const char *text)
+{
+    for (size_t i = first; i < world.queue.count; i++) {
+        const struct mu_event *event = &world.queue.items[i];
+        const size_t size = event->type == MU_EVENT_MESSAGE ? event->message.bytes.size : 0;
+
+        for (size_t at = 0; at + strlen(text) <= size; at++) {
+            if (memcmp(event->message.bytes.data + at, text, strlen(text)) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 START_TEST(the_last_order_frees_an_empty_node_and_disarms_one_in_maintenance)
 {
+    size_t first;
+
     arm(WEB);
     ck_assert(world.order.is_wanted);
     configure(_i ? ON "<nvpair id='m' name='maintenance-mode' value='true'/>" : ON, WEB, "");
+    first = world.queue.count;
     post((struct mu_event){.type = MU_EVENT_SHUTDOWN});
     run(1000);
     ck_assert(world.has_exited);
     ck_assert_int_eq(world.order.work, _i ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE);
     ck_assert_int_eq(world.order.has_policy && !world.order.is_wanted, _i);
+    ck_assert_int_eq(has_sent(first, "unarmed 0 0"), _i);
 }
 END_TEST
 

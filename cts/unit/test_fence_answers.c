@@ -4,8 +4,11 @@
 
 #include <check.h>
 #include <stdbool.h>
+#include <string.h>
 
 #include "api/fence_answers.h"
+#include "api/fence_lease.h"
+#include "base/text.h"
 
 /* What a node has found out about a device for n2. */
 struct way {
@@ -116,6 +119,36 @@ START_TEST(what_is_no_answer_counts_as_none)
 }
 END_TEST
 
+START_TEST(an_armed_node_fails_its_check_while_fencing_is_disabled)
+{
+    json_t *way = json_pack("{s:s}", "node", "n1");
+    struct mu_arena rows;
+    struct mu_arena configuration;
+    struct mu_state state;
+    const char *xml;
+
+    mu_arena_init(&rows, 1 << 24);
+    mu_arena_init(&configuration, 1 << 24);
+    mu_state_init(&state, &rows, &configuration);
+    xml = mu_text_make(&rows,
+                       "<configuration><crm_config><cluster_property_set id='o'>"
+                       "<nvpair id='s' name='self-fencing' value='true'/>"
+                       "<nvpair id='f' name='stonith-enabled' value='%d'/></cluster_property_set>"
+                       "</crm_config><nodes/><resources/><constraints/></configuration>", _i);
+    ck_assert_int_eq(
+        mu_state_set_config(&state, (struct mu_span){(const void *)xml, strlen(xml)}, NULL), 0);
+    (void)mu_state_set_attribute(&state, mu_state_add_node(&state, 1, "n1"), "#lease",
+                                 "armed 1000 1938");
+    state.members = &(struct mu_state_member){.node_id = 2};
+    state.members_count = 1;
+    mu_fence_lease_check(way, &state);
+    ck_assert_int_eq(strcmp(json_string_value(json_object_get(way, "state")), "failed") != 0, _i);
+    json_decref(way);
+    mu_arena_done(&configuration);
+    mu_arena_done(&rows);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -127,6 +160,7 @@ main(void)
     tcase_add_test(tcase, one_whole_level_is_enough);
     tcase_add_test(tcase, what_is_no_answer_counts_as_none);
     tcase_add_test(tcase, a_silent_member_is_named_if_no_device_was_reported);
+    tcase_add_loop_test(tcase, an_armed_node_fails_its_check_while_fencing_is_disabled, 0, 2);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

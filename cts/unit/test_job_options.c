@@ -9,9 +9,12 @@
 #include "api/job_request.h"
 #include "base/prng.h"
 #include "base/text.h"
+#include "daemon/api/api.h"
 #include "job/downgrade.h"
+#include "job/range.h"
 #include "job/spec.h"
 #include "job/totals.h"
+#include "node/core.h"
 #include "replica/body.h"
 #include "replica/feature.h"
 #include "replica/state.h"
@@ -520,6 +523,131 @@ START_TEST(table_stays_sound)
 }
 END_TEST
 
+START_TEST(selection_of_every_second_task_is_allocated_once)
+{
+    enum { TASKS = 20000 };
+    bool *is_selected = mu_arena_new(&arena, bool, TASKS + 1);
+    struct mu_job_ranges all = {0};
+    size_t used;
+
+    mu_job_ranges_put(&all, &arena, (struct mu_job_range){.first = 1, .count = TASKS});
+    for (unsigned i = 1; i <= TASKS; i += 2) {
+        is_selected[i] = true;
+    }
+    used = arena.used;
+    ck_assert_uint_eq(mu_job_ranges_select(&all, &arena, is_selected, true).count, TASKS / 2);
+    ck_assert_uint_lt(arena.used - used, sizeof(struct mu_job_range) * TASKS * 3 / 4);
+}
+END_TEST
+
+START_TEST(queue_and_capacity_may_be_defined_later)
+{
+    static const struct mu_config empty;
+
+    state.config = &empty;
+    ck_assert_int_gt(submit("'queue':'night'"), 0);
+    ck_assert_int_gt(submit("'needs':{'cores':2}"), 0);
+}
+END_TEST
+
+static const char *response;
+
+static const struct mu_core *
+on_core(void *context)
+{
+    return context;
+}
+
+static int64_t
+on_clock(void *context)
+{
+    (void)context;
+    return state.wall_ms;
+}
+
+static const char *
+on_trouble(void *context)
+{
+    (void)context;
+    return NULL;
+}
+
+static void
+on_response(void *context, uint64_t asker, struct mu_mapping_text json)
+{
+    (void)context;
+    (void)asker;
+    response = mu_arena_strndup(&arena, json.data, json.size);
+}
+
+static uint64_t
+on_submit(void *context, const struct mu_request *change)
+{
+    (void)context;
+    response = "submitted";
+    return change->client;
+}
+
+/* Sends 'request' to the API of a daemon that has not joined its cluster. */
+static void
+response_expect(const char *request, const char *part)
+{
+    static const struct mu_api_credentials root = {.user = "root", .may_change = true};
+    struct mu_core *core = mu_core_new();
+    struct mu_api *api = mu_api_new(&(struct mu_api_host){.context = core,
+                                                          .core = on_core,
+                                                          .wall_ms = on_clock,
+                                                          .trouble = on_trouble,
+                                                          .respond = on_response,
+                                                          .submit = on_submit});
+
+    response = "";
+    mu_api_request(api, 1, &root, request, strlen(request));
+    mu_api_free(api);
+    mu_core_free(core);
+    ck_assert_msg(strstr(response, part), "got %s", response);
+}
+
+static const char *
+schedule_change(const char *where, bool is_restore)
+{
+    return mu_text_make(
+        &arena,
+        "{\"request\": \"config\", \"restore\": %s, \"xml\": \"<configuration><crm_config/><nodes/>"
+        "<resources><primitive id='s' class='ocf' provider='muster' type='schedule'>"
+        "<instance_attributes id='i'><nvpair id='w' name='where' value='%s'/></instance_attributes>"
+        "</primitive></resources><constraints/></configuration>\"}",
+        is_restore ? "true" : "false", where);
+}
+
+START_TEST(only_a_restore_may_bring_an_invalid_schedule)
+{
+    response_expect(schedule_change("there", false), "expected here or best");
+    response_expect(schedule_change("there", true), "submitted");
+}
+END_TEST
+
+/* The message shortens the value, in one of the two cases within a character. */
+START_TEST(refusal_of_a_long_value_arrives)
+{
+    const char *value = _i ? "x" : "";
+
+    for (unsigned i = 0; i < 100; i++) {
+        value = mu_text_make(&arena, "%s\303\251", value);
+    }
+    response_expect(schedule_change(value, false), "expected here or best");
+}
+END_TEST
+
+START_TEST(joining_daemon_reports_no_job_or_update_as_missing)
+{
+    response_expect("{\"request\": \"jobs\", \"id\": 1}", "try again");
+    response_expect("{\"request\": \"job-wait\", \"id\": 1}", "try again");
+    response_expect("{\"request\": \"job-output\", \"id\": 1}", "try again");
+    response_expect("{\"request\": \"update\"}", "try again");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -546,6 +674,11 @@ main(void)
     tcase_add_test(tcase, older_level_refuses_options);
     tcase_add_test(tcase, downgrade_starts_nothing_differently);
     tcase_add_loop_test(tcase, table_stays_sound, 0, 8);
+    tcase_add_test(tcase, selection_of_every_second_task_is_allocated_once);
+    tcase_add_test(tcase, queue_and_capacity_may_be_defined_later);
+    tcase_add_test(tcase, only_a_restore_may_bring_an_invalid_schedule);
+    tcase_add_loop_test(tcase, refusal_of_a_long_value_arrives, 0, 2);
+    tcase_add_test(tcase, joining_daemon_reports_no_job_or_update_as_missing);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

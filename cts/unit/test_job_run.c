@@ -2,17 +2,21 @@
 /* Runs of jobs with real processes, most of them badly behaved. */
 
 #include <check.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "cts/unit/stage.h"
+#include "daemon/exec/exec_tree.h"
 #include "daemon/job/job_directory.h"
 #include "daemon/job/job_run.h"
 #include "daemon/job/job_tidy.h"
@@ -654,6 +658,75 @@ START_TEST(output_can_be_followed_around_the_ring_buffer)
 }
 END_TEST
 
+static bool is_proc_staged; /* The stage's directory "proc" replaces /proc. */
+static unsigned sleeps_count;
+
+static const char *
+path_redirect(const char *path)
+{
+    static char staged[128];
+
+    if (!is_proc_staged) {
+        return path;
+    }
+    snprintf(staged, sizeof(staged), "%s%s", stage.folder, path);
+    return staged;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+__typeof__(opendir) __real_opendir, __wrap_opendir;
+__typeof__(nanosleep) __real_nanosleep, __wrap_nanosleep;
+__typeof__(open) __real_open, __wrap_open;
+
+DIR *
+__wrap_opendir(const char *path)
+{
+    return __real_opendir(path_redirect(path));
+}
+
+int
+__wrap_open(const char *path, int flags, ...)
+{
+    va_list arguments;
+    mode_t mode;
+
+    va_start(arguments, flags);
+    mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(arguments, mode_t) : 0;
+    va_end(arguments);
+    return __real_open(path_redirect(path), flags, mode);
+}
+
+int
+__wrap_nanosleep(const struct timespec *duration, struct timespec *rest)
+{
+    sleeps_count++;
+    return __real_nanosleep(duration, rest);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+
+/* A process has no environment during execve(), and a kernel thread never has one. The PID is
+ * above the kernel's limit. */
+START_TEST(the_search_for_orphans_waits_for_no_kernel_thread)
+{
+    static const char *const stats[] = {
+        "5000000 (sh) R 1 7 7 0 -1 4194304 0 0 0 0 0 0 0 0 20 0 1 0 9\n",
+        "5000000 (kworker/0:1) I 2 0 0 0 -1 69238880 0 0 0 0 0 0 0 0 20 0 1 0 9\n"};
+    const struct mu_exec_tree tree = {.leader = 5000001, .marker = "m", .is_leader_gone = true};
+    int found;
+
+    mu_stage_make_folder(&stage, "proc");
+    mu_stage_make_folder(&stage, "proc/5000000");
+    mu_stage_write(&stage, "proc/5000000/stat", stats[_i], 0600);
+    mu_stage_write(&stage, "proc/5000000/environ", "", 0600);
+    sleeps_count = 0;
+    is_proc_staged = true;
+    found = mu_exec_tree_kill(&tree);
+    is_proc_staged = false;
+    ck_assert_int_eq(found, 0);
+    ck_assert_int_eq(sleeps_count > 0, _i == 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -683,6 +756,7 @@ main(void)
     tcase_add_test(tcase, output_can_be_followed_around_the_ring_buffer);
     tcase_add_test(tcase, refuses_what_cannot_be_run_as_it_was_meant);
     tcase_add_test(tcase, keeps_the_start_and_the_end_of_output_without_end);
+    tcase_add_loop_test(tcase, the_search_for_orphans_waits_for_no_kernel_thread, 0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(test_runner, CK_ENV);
     failed_count = srunner_ntests_failed(test_runner);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "model/series_name.h"
 #include "replica/job_scene.h"
 
@@ -326,6 +327,36 @@ START_TEST(waiting_job_of_a_deleted_schedule_is_cancelled)
 }
 END_TEST
 
+static unsigned lookups_count;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+__typeof__(mu_state_find_history) __real_mu_state_find_history, __wrap_mu_state_find_history;
+
+const struct mu_state_history *
+__wrap_mu_state_find_history(const struct mu_state *in, const struct mu_state_history *key)
+{
+    lookups_count++;
+    return __real_mu_state_find_history(in, key);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+
+START_TEST(history_lookups_are_linear_in_the_nodes)
+{
+    enum { NODES = 200 };
+
+    for (uint32_t id = 3; id <= NODES; id++) {
+        mu_state_add_node(&state, id, mu_text_make(&scratch, "n%u", id))->state =
+            MU_NODE_STATE_ACTIVE;
+        record(id, "stop");
+    }
+    record(1, "start");
+    lookups_count = 0;
+    ck_assert_int_eq(left(0, "cpu"), 1);
+    ck_assert_uint_gt(lookups_count, 0);
+    ck_assert_uint_le(lookups_count / NODES, 4);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -345,6 +376,7 @@ main(void)
     tcase_add_test(tcase, schedules_belong_to_the_configuration);
     tcase_add_test(tcase, series_name_is_split_at_the_node);
     tcase_add_test(tcase, waiting_job_of_a_deleted_schedule_is_cancelled);
+    tcase_add_test(tcase, history_lookups_are_linear_in_the_nodes);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -279,6 +279,14 @@ START_TEST(a_node_that_takes_over_repeats_nothing)
 }
 END_TEST
 
+START_TEST(a_former_clone_is_not_overdue_under_its_old_name)
+{
+    run(submit("backup@node1", 1, MINUTE), 0);
+    run(submit("backup", 1, DAY), 0);
+    ck_assert_ptr_null(overdue_after(HOUR));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -298,6 +306,7 @@ main(void)
     tcase_add_test(tcase, the_trouble_of_a_job_is_reported_for_a_day);
     tcase_add_test(tcase, many_failed_jobs_make_few_messages);
     tcase_add_test(tcase, a_node_that_takes_over_repeats_nothing);
+    tcase_add_test(tcase, a_former_clone_is_not_overdue_under_its_old_name);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -11,8 +11,10 @@
 #include "node/core.h"
 #include "remote/link.h"
 #include "remote/work.h"
+#include "replica/body.h"
 #include "replica/remotes.h"
 #include "replica/state.h"
+#include "update/update_step.h"
 
 static struct mu_arena arena;
 static struct mu_core *core;
@@ -79,9 +81,9 @@ peer_run(const struct mu_link_frame *frame)
 
     if (is_probe) {
         peer->probed_password = password;
-        done.done.result.rc = peer->claims_activity           ? MU_RC_OK
-                              : mu_names_is_hidden(password) ? MU_RC_NOT_CONFIGURED
-                                                             : MU_RC_NOT_RUNNING;
+        done.done.result.rc = peer->claims_activity                      ? MU_RC_OK
+                              : password && mu_names_is_hidden(password) ? MU_RC_NOT_CONFIGURED
+                                                                         : MU_RC_NOT_RUNNING;
         done.done.result = peer->probe_result.rc != 0 ? peer->probe_result : done.done.result;
     } else if (strcmp(request->op.name, "stop") == 0) {
         done.done.result = peer->stop_result;
@@ -211,7 +213,7 @@ effect_perform(const struct mu_effect *effect)
         *mu_vec_add(&arena, &events) = (struct mu_event){
             .type = MU_EVENT_MESSAGE, .message = {.node_id = 1, .pid = 100, .bytes = bytes}};
     } else if (effect->type == MU_EFFECT_EXEC) {
-        ck_assert_str_eq(effect->exec.op.resource, "db");
+        ck_assert(strncmp(effect->exec.op.resource, "db", 2) == 0);
         *mu_vec_add(&arena, &events) = (struct mu_event){
             .type = MU_EVENT_OP_RESULT,
             .op_result = {.exec_id = effect->exec.exec_id, .rc = MU_RC_NOT_RUNNING}};
@@ -234,6 +236,7 @@ drain(void)
         struct mu_effects effects;
 
         event.now = now;
+        event.wall_ms = now.ms;
         mu_core_step(core, &event, &effects);
         for (uint32_t i = 0; i < effects.count; i++) {
             effect_perform(&effects.items[i]);
@@ -731,6 +734,103 @@ START_TEST(a_release_fences_the_unreachable_nodes)
 }
 END_TEST
 
+/* Does the work of the daemon's updater until the node has its command. */
+static void
+update_advance(void)
+{
+    const struct mu_state *state = mu_core_get_state(core);
+
+    for (uint64_t request = 2; peer->run_number == 0; request++) {
+        const struct mu_update_step_input input = {
+            state, mu_state_make_snapshot(state, 1, state->wall_ms, &arena), {0}, true};
+        const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_UPDATE,
+                                           .action = MU_UPDATE_STEP,
+                                           .update = mu_update_step(&arena, &input).record};
+
+        ck_assert_msg(request < 20, "%s", mu_update_describe(&state->jobs.update, &arena));
+        if (entry.update.size > 0) {
+            step((struct mu_event){.type = MU_EVENT_JOB,
+                                   .job = {.client = 1, .request = request, .entry = &entry}});
+        }
+        pass(1000);
+    }
+}
+
+START_TEST(a_connection_stops_while_the_command_of_an_update_runs)
+{
+    struct mu_update update = {.id = 1,
+                               .options = {.command = spec_make(),
+                                           .batch_size = 1,
+                                           .drain_timeout_ms = 600000,
+                                           .command_timeout_ms = 600000,
+                                           .reboot_timeout_ms = 600000,
+                                           .wait_timeout_ms = 600000},
+                               .nodes = &(struct mu_update_node){.name = "r1"},
+                               .nodes_count = 1};
+    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_UPDATE,
+                                       .action = MU_UPDATE_START,
+                                       .user = "root",
+                                       .update = mu_body_encode(&arena, mu_update_visit, &update)};
+
+    configure(NULL, "-INFINITY");
+    step((struct mu_event){.type = MU_EVENT_JOB,
+                           .job = {.client = 1, .request = 1, .entry = &entry}});
+    update_advance();
+    configure("name='stonith-enabled' value='false'/>"
+              "<nvpair id='g' name='stop-all-resources' value='true'", "-INFINITY");
+    ck_assert_uint_eq(peer->id, 0);
+    ck_assert_ptr_nonnull(mu_job_table_find_run(&mu_core_get_state(core)->jobs, peer->run_number));
+}
+END_TEST
+
+/* "db" is to be promoted on "r1". On the other nodes, 'count' more resources are probed. */
+static void
+configure_promotable(unsigned count)
+{
+    struct mu_text_buffer xml;
+
+    mu_text_buffer_init(&xml, &arena);
+    mu_text_buffer_add(&xml, "<configuration><crm_config><cluster_property_set id='o'>"
+                             "<nvpair id='f' name='have-watchdog' value='true'/>"
+                             "<nvpair id='g' name='symmetric-cluster' value='false'/>"
+                             "</cluster_property_set></crm_config><nodes/><resources>"
+                             "<clone id='dbs'><meta_attributes id='m'>"
+                             "<nvpair id='p' name='promotable' value='true'/></meta_attributes>"
+                             "<primitive id='db' class='ocf' provider='a' type='b'/></clone>");
+    for (unsigned i = 1; i <= PEERS_COUNT; i++) {
+        mu_text_buffer_add(&xml,
+                           "<primitive id='r%u' class='ocf' provider='pacemaker' type='remote'>"
+                           "<instance_attributes id='i%u'><nvpair id='s%u' name='server' "
+                           "value='r%u.example'/></instance_attributes></primitive>",
+                           i, i, i, i);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        mu_text_buffer_add(&xml, "<primitive id='db%u' class='ocf' provider='a' type='b'/>", i);
+    }
+    mu_text_buffer_add(
+        &xml, "</resources><constraints>"
+              "<rsc_location id='a' rsc-pattern='^r' node='n1' score='0'/>"
+              "<rsc_location id='d' rsc-pattern='^db[0-9]' node='r1' score='-INFINITY' "
+              "resource-discovery='never'/>"
+              "<rsc_location id='b' rsc='dbs' node='r1' score='0'/>"
+              "<rsc_location id='c' rsc='dbs' role='Promoted' node='r1' score='100'/>"
+              "</constraints></configuration>");
+    xml_apply(xml.data);
+}
+
+/* The promotion is held, because "r2" cannot be probed. */
+START_TEST(probes_cost_no_plans_while_an_action_is_held)
+{
+    const struct mu_state *state = mu_core_get_state(core);
+
+    peers[1].is_cut_off = true;
+    configure_promotable(100);
+    ck_assert_uint_gt(state->held_count, 0);
+    ck_assert_uint_gt(mu_state_node_history(state, mu_state_remote_id("r3"))->count, 100);
+    ck_assert_uint_lt(state->plan_number, 20);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -758,6 +858,8 @@ main(void)
     tcase_add_loop_test(tcase, a_node_is_fenced_only_after_its_time, 0,
                         sizeof(absences) / sizeof(absences[0]));
     tcase_add_test(tcase, a_release_fences_the_unreachable_nodes);
+    tcase_add_test(tcase, a_connection_stops_while_the_command_of_an_update_runs);
+    tcase_add_test(tcase, probes_cost_no_plans_while_an_action_is_held);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

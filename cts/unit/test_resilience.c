@@ -5,8 +5,10 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/timerfd.h>
 
 #include "base/text.h"
+#include "daemon/services/background.h"
 #include "daemon/services/resilience.h"
 #include "model/cib_status.h"
 #include "sys/clock.h"
@@ -188,6 +190,61 @@ START_TEST(no_configuration_gives_no_answer)
 }
 END_TEST
 
+static int64_t skipped_s; /* The clock and the timers are so far ahead. */
+static int64_t audit_s;   /* The next audit skips so much, and stops the loop. */
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+__typeof__(mu_clock_now) __real_mu_clock_now, __wrap_mu_clock_now;
+__typeof__(timerfd_settime) __real_timerfd_settime, __wrap_timerfd_settime;
+__typeof__(mu_background_start) __real_mu_background_start, __wrap_mu_background_start;
+
+struct mu_instant
+__wrap_mu_clock_now(void)
+{
+    return mu_instant_after(__real_mu_clock_now(), skipped_s * 1000);
+}
+
+int
+__wrap_timerfd_settime(int fd, int flags, const struct itimerspec *due, struct itimerspec *old)
+{
+    struct itimerspec real = *due;
+
+    real.it_value.tv_sec -= real.it_value.tv_sec > skipped_s ? skipped_s : 0;
+    return __real_timerfd_settime(fd, flags, &real, old);
+}
+
+int
+__wrap_mu_background_start(struct mu_background *child)
+{
+    if (audit_s > 0) {
+        skipped_s += audit_s;
+        audit_s = 0;
+        mu_loop_stop(loop);
+    }
+    return __real_mu_background_start(child);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+
+/* Waits until the next audit has started, which then seems to take ten seconds. */
+static void
+slow_audit_start(void)
+{
+    audit_s = 10;
+    mu_resilience_changed(outlook);
+    wait_for_answer(DEADLINE_MS);
+    ck_assert_msg(audit_s == 0, "no audit has started");
+}
+
+START_TEST(a_slow_audit_delays_the_next_by_a_minute_at_most)
+{
+    slow_audit_start();
+    wait_for_answer(DEADLINE_MS);
+    ck_assert_ptr_nonnull(mu_resilience_get(outlook));
+    skipped_s += 60;
+    slow_audit_start();
+}
+END_TEST
+
 int
 main(void)
 {
@@ -204,6 +261,7 @@ main(void)
     tcase_add_test(all, a_change_on_the_way_is_looked_at_afterwards);
     tcase_add_test(all, a_change_outdates_the_answer_until_it_is_refreshed);
     tcase_add_test(all, no_configuration_gives_no_answer);
+    tcase_add_test(all, a_slow_audit_delays_the_next_by_a_minute_at_most);
     suite_add_tcase(suite, all);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <arpa/inet.h>
 #include <check.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 #include "base/limits.h"
 #include "daemon/corosync/ring_contest.h"
 #include "daemon/corosync/ring_queue.h"
+#include "daemon/corosync/ring_site.h"
 #include "daemon/corosync/ring_view.h"
 
 static struct mu_ring_view view;
@@ -220,6 +222,83 @@ START_TEST(a_contested_ring_gets_the_links_in_either_order)
 }
 END_TEST
 
+/* A model of Corosync with one node. As the real one does, it reports the IPv6 address of the
+ * second link with the family of the first. */
+static const char *const link_addresses[] = {"192.0.2.1", "2001:db8::1"};
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+__typeof__(cmap_get_uint8) __wrap_cmap_get_uint8;
+__typeof__(cmap_get_uint32) __wrap_cmap_get_uint32;
+__typeof__(cmap_get_string) __wrap_cmap_get_string;
+__typeof__(corosync_cfg_get_node_addrs) __wrap_corosync_cfg_get_node_addrs;
+
+cs_error_t
+__wrap_cmap_get_uint8(cmap_handle_t handle, const char *key, uint8_t *value)
+{
+    (void)handle;
+    (void)key;
+    *value = 0;
+    return CS_OK;
+}
+
+cs_error_t
+__wrap_cmap_get_uint32(cmap_handle_t handle, const char *key, uint32_t *value)
+{
+    (void)handle;
+    *value = 1;
+    return strstr(key, "nodelist.node.1.") ? CS_ERR_NOT_EXIST : CS_OK;
+}
+
+cs_error_t
+__wrap_cmap_get_string(cmap_handle_t handle, const char *key, char **value)
+{
+    bool is_second = strcmp(key, "nodelist.node.0.ring1_addr") == 0;
+
+    (void)handle;
+    if (!is_second && strcmp(key, "nodelist.node.0.ring0_addr") != 0) {
+        return CS_ERR_NOT_EXIST;
+    }
+    *value = strdup(link_addresses[is_second]);
+    return CS_OK;
+}
+
+cs_error_t
+__wrap_corosync_cfg_get_node_addrs(corosync_cfg_handle_t handle, unsigned int id, size_t most,
+                                   int *count, corosync_cfg_node_address_t *links)
+{
+    (void)handle;
+    (void)id;
+    (void)most;
+    for (*count = 0; *count < 2; ++*count) {
+        struct sockaddr_in address = {.sin_family = AF_INET};
+
+        (void)inet_pton(AF_INET, link_addresses[*count], &address.sin_addr);
+        memcpy(links[*count].address, &address, sizeof(address));
+    }
+    return CS_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+
+START_TEST(each_link_keeps_its_address_family)
+{
+    static const char *const expected[] = {"::ffff:192.0.2.1", "2001:db8::1"};
+    struct mu_node_id_name node = {.id = 1, .name = "n1"};
+    const struct mu_ring_map map = {.nodes = &node, .nodes_count = 1};
+    const struct mu_site *site;
+    struct mu_arena arena;
+    char text[INET6_ADDRSTRLEN];
+
+    mu_arena_init(&arena, 1 << 20);
+    site = mu_ring_site_read(&arena, 0, 0, &map);
+    ck_assert_uint_eq(site->nodes[0].addresses_count, 2);
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_pstr_eq(inet_ntop(AF_INET6, site->nodes[0].addresses[i].ip, text, sizeof(text)),
+                          expected[i]);
+    }
+    mu_arena_done(&arena);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -238,6 +317,7 @@ main(void)
     tcase_add_test(tcase, higher_lanes_overtake_and_keep_their_order);
     tcase_add_test(tcase, messages_for_another_ring_are_dropped);
     tcase_add_test(tcase, queue_has_an_end);
+    tcase_add_test(tcase, each_link_keeps_its_address_family);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "daemon/link/fault.h"
 #include "sys/remote_key.h"
 #include "sys/tls_stream.h"
 
@@ -145,12 +146,17 @@ START_TEST(both_ends_learn_why_a_key_is_rejected)
 {
     static const enum mu_tls_fault faults[] = {MU_TLS_FAULT_WRONG_KEY, MU_TLS_FAULT_NO_KEY,
                                                MU_TLS_FAULT_OTHER_NAME};
+    const struct mu_link_failure failure = {.fault = faults[_i], .address = "r1"};
+    struct mu_errbuf message;
 
     verdict = _i == 0 ? MU_TLS_FAULT_NONE : faults[_i];
     streams_open(_i == 0 ? &(struct mu_tls_key){{2}} : &right_key);
     ck_assert_uint_eq(opened_count, 0);
     ck_assert_int_eq(client.fault, faults[_i]);
     ck_assert_int_eq(server.fault, faults[_i]);
+    /* A node refuses to join while it has the state of an earlier join. */
+    ck_assert_int_eq(mu_link_fault_explain(&failure, &message), MU_LINK_FAULT_HANDSHAKE);
+    ck_assert_ptr_nonnull(strstr(message.text, "run \"muster cluster destroy\""));
 }
 END_TEST
 

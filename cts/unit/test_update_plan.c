@@ -8,11 +8,14 @@
 
 #include "base/name_ranges.h"
 #include "crm/crm.h"
+#include "explain/annotate.h"
+#include "explain/why.h"
 #include "model/cib_status.h"
 #include "model/update_mark.h"
 #include "sched/sched.h"
 #include "whatif/audit.h"
 #include "whatif/inject.h"
+#include "whatif/rebalance.h"
 #include "whatif/update_forecast.h"
 #include "whatif/update_return.h"
 
@@ -617,6 +620,70 @@ START_TEST(a_node_that_failed_the_drill_takes_nothing_over)
 }
 END_TEST
 
+START_TEST(the_only_node_is_refused_as_such)
+{
+    cluster_start(1, DUMMY("a"));
+    assert_contains(mu_update_plan_next(&arena, &input).obstacle, "\"n1\" is the only node");
+}
+END_TEST
+
+/* In a drained node's history, a stop means that a probe has found the resource. */
+START_TEST(a_stray_service_fails_its_node_only_if_it_runs_elsewhere)
+{
+    cluster_start(2, _i ? DUMMY("a") : DUMMY("a") "location pin a -inf: n2\n");
+    attributes_set(MU_UPDATE_MARK, MU_UPDATE_MARK_DRAINED, NULL, NULL);
+    settle();
+    ck_assert_int_eq(mu_update_return_check_probes(&arena, input.snapshot, input.nodes, 1).state,
+                     _i ? MU_UPDATE_PLAN_FAILED : MU_UPDATE_PLAN_READY);
+}
+END_TEST
+
+START_TEST(an_ignored_failure_does_not_fail_its_node)
+{
+    cluster_start(2, "primitive a ocf:heartbeat:Dummy op monitor interval=10s on-fail=ignore\n");
+    input.snapshot = mu_inject_resource_failed(&arena, input.snapshot, 0, "a", false);
+    attributes_set("fail-count-a#monitor_10000", "1", NULL, NULL);
+    ck_assert_int_ne(return_check("n1").state, MU_UPDATE_PLAN_FAILED);
+}
+END_TEST
+
+START_TEST(a_failure_in_a_guest_does_not_fail_its_host)
+{
+    cluster_start(1, DUMMY("a") "primitive vm ocf:heartbeat:Dummy meta remote-node=x\n"
+                                "location l a inf: x\n");
+    attributes_set("fail-count-a#monitor_10000", NULL, "1", NULL);
+    ck_assert_int_eq(return_check("n1").state, MU_UPDATE_PLAN_READY);
+    ck_assert_int_eq(return_check("x").state, MU_UPDATE_PLAN_FAILED);
+}
+END_TEST
+
+/* The resource moves because of a preference, or of a failback. */
+START_TEST(stickiness_is_no_remedy_for_a_failback)
+{
+    const struct mu_plan *plan;
+
+    cluster_start(2, DUMMY("a") "rsc_defaults resource-stickiness=1\n"
+                                "location l a rule 100: defined fast\n");
+    attributes_set(_i ? MU_UPDATE_MARK : "fast", NULL, _i ? MU_UPDATE_MARK_DONE " a" : "1", NULL);
+    plan = mu_annotate_plan(&arena, input.snapshot, 0);
+    ck_assert_uint_eq(plan->after[0].node, 1);
+    ck_assert_int_eq(mu_rebalance_list(&arena, input.snapshot, plan).stickiness, _i ? 0 : 101);
+}
+END_TEST
+
+START_TEST(only_a_drained_node_is_in_standby_for_the_update)
+{
+    struct mu_why why = {.arena = &arena};
+
+    cluster_start(2, "");
+    attributes_set(MU_UPDATE_MARK, MU_UPDATE_MARK_DRAINED, NULL, NULL);
+    why.snapshot = mu_inject_node_standby(&arena, input.snapshot, 1);
+    why.plan = mu_annotate_plan(&arena, why.snapshot, 0);
+    ck_assert_str_eq(mu_why_node(&why, 0), "the node is in standby for a cluster update");
+    ck_assert_str_eq(mu_why_node(&why, 1), "the node is in standby");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -660,6 +727,12 @@ main(void)
     tcase_add_loop_test(tcase, a_drained_node_does_not_wait_while_a_service_needs_it, 2, 4);
     tcase_add_test(tcase, replicas_in_guests_are_protected);
     tcase_add_test(tcase, a_node_that_failed_the_drill_takes_nothing_over);
+    tcase_add_test(tcase, the_only_node_is_refused_as_such);
+    tcase_add_loop_test(tcase, a_stray_service_fails_its_node_only_if_it_runs_elsewhere, 0, 2);
+    tcase_add_test(tcase, an_ignored_failure_does_not_fail_its_node);
+    tcase_add_test(tcase, a_failure_in_a_guest_does_not_fail_its_host);
+    tcase_add_loop_test(tcase, stickiness_is_no_remedy_for_a_failback, 0, 2);
+    tcase_add_test(tcase, only_a_drained_node_is_in_standby_for_the_update);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -8,11 +8,14 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "doc/doc.h"
 #include "model/votes.h"
 #include "replica/apply.h"
+#include "replica/apply_link.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/state.h"
+#include "replica/state_dump.h"
 
 /* Voters have the ids 1 to 'voters_count'. */
 enum { REMOTE = 1000, INTERVAL_MS = 10000 };
@@ -466,6 +469,94 @@ START_TEST(an_encoded_state_that_is_not_sorted_by_node_is_refused)
 }
 END_TEST
 
+START_TEST(a_cleanup_reports_that_an_unclean_node_keeps_its_history)
+{
+    static const char *const nodes[] = {"n1", "n3", NULL};
+    const struct mu_request cleanup = {
+        .request = 1, .type = MU_REQUEST_CLEANUP, .user = "root", .node = nodes[_i]};
+    const char *answer;
+
+    start_cluster();
+    apply_view(2);
+    ck_assert_int_eq(mu_state_dump_change(&state, &cleanup, 0, &scratch, &answer), 0);
+    ck_assert_int_eq(strstr(answer, "\"n3\" is kept until that node is fenced") != NULL, _i > 0);
+}
+END_TEST
+
+START_TEST(only_a_configured_resource_gets_a_shutdown_lock)
+{
+    struct mu_pending_op *stop;
+
+    start_cluster();
+    begin_start(50, 2);
+    stop = mu_state_get_pending_op(&state, 50);
+    stop->task = MU_TASK_STOP;
+    stop->op.name = "stop";
+    stop->op.resource = stop->instance = _i ? "web" : "removed";
+    stop->lock_ms = 1000;
+    report(2, 50);
+    ck_assert_int_eq(state.locks_count, _i);
+}
+END_TEST
+
+static unsigned parses_count;
+static unsigned node_lookups_count;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+__typeof__(mu_doc_parse) __real_mu_doc_parse, __wrap_mu_doc_parse;
+__typeof__(mu_config_find_node) __real_mu_config_find_node, __wrap_mu_config_find_node;
+
+int
+__wrap_mu_doc_parse(struct mu_span xml, struct mu_doc **ret_doc, struct mu_errbuf *err)
+{
+    parses_count++;
+    return __real_mu_doc_parse(xml, ret_doc, err);
+}
+
+const struct mu_config_node *
+__wrap_mu_config_find_node(const struct mu_config *in, const char *name)
+{
+    node_lookups_count++;
+    return __real_mu_config_find_node(in, name);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
+
+START_TEST(a_proposal_is_parsed_once)
+{
+    struct mu_apply apply = from(1);
+    struct mu_body_config change = {
+        .request = 1, .base_revision = "", .user = "", .program = "", .message = "", .xml = config};
+
+    apply_view(3);
+    promise(1);
+    promise(2);
+    parses_count = 0;
+    mu_apply_config(&apply, &change);
+    ck_assert_uint_eq(state.proposal.needed_count, 2);
+    ck_assert_uint_eq(parses_count, 1);
+}
+END_TEST
+
+START_TEST(a_recorded_probe_costs_no_search_of_the_configuration)
+{
+    enum { NODES = 100 };
+    struct mu_apply apply = from(1);
+
+    ck_assert_int_eq(mu_state_set_config(&state, config, NULL), 0);
+    apply_view(3);
+    add_remote_nodes(NODES, MU_NODE_STATE_ACTIVE);
+    for (uint32_t id = REMOTE; id < REMOTE + NODES; id++) {
+        mu_state_get_node(&state, id)->remote.kind = MU_REMOTE_KIND_REMOTE;
+        mu_state_get_node(&state, id)->remote.is_unprobed = true;
+        (void)put(id, "web");
+    }
+    node_lookups_count = 0;
+    mu_apply_remote_plan(&apply);
+    ck_assert(!mu_state_find_node(&state, REMOTE)->remote.is_unprobed);
+    ck_assert_uint_lt(node_lookups_count, NODES);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -492,6 +583,10 @@ main(void)
     tcase_add_test(tcase, a_recurring_result_belongs_to_its_node_and_comes_from_the_executor);
     tcase_add_test(tcase, histories_are_separate_and_survive_the_encoding);
     tcase_add_loop_test(tcase, an_encoded_state_that_is_not_sorted_by_node_is_refused, 0, 2);
+    tcase_add_loop_test(tcase, a_cleanup_reports_that_an_unclean_node_keeps_its_history, 0, 3);
+    tcase_add_loop_test(tcase, only_a_configured_resource_gets_a_shutdown_lock, 0, 2);
+    tcase_add_test(tcase, a_proposal_is_parsed_once);
+    tcase_add_test(tcase, a_recorded_probe_costs_no_search_of_the_configuration);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);
