@@ -131,7 +131,7 @@ property stonith-enabled=true
 
 @unittest.skipUnless(shutil.which("nft"), "nftables is not installed")
 class OneWayLink(LabTest):
-    """node2 stops hearing node1, so Corosync leaves out one of them."""
+    """One node stops hearing another, so Corosync leaves out one of them."""
 
     @classmethod
     def prepare_lab(cls):
@@ -143,10 +143,10 @@ property stonith-enabled=true
     def count(self, text, log="musterd.log"):
         return sum(self.lab.log(node, log).count(text) for node in self.lab.nodes)
 
-    def break_link(self):
-        address = self.lab.node("node1")["address"]
-        self.lab.run("node2", "nft", "-f", "-", text=f"""table inet link {{
-chain in {{ type filter hook input priority 0; ip saddr {address} drop; }}
+    def drop(self, sender, receiver, match=""):
+        address = self.lab.node(sender)["address"]
+        self.lab.run(receiver, "nft", "-f", "-", text=f"""table inet link {{
+chain in {{ type filter hook input priority 0; ip saddr {address} {match} drop; }}
 }}
 """)
 
@@ -156,7 +156,7 @@ chain in {{ type filter hook input priority 0; ip saddr {address} drop; }}
         running = lab.both("/run/resource-agents/Dummy-service.state")
         lost = "left the membership unexpectedly"
         before = self.count(lost)
-        self.break_link()
+        self.drop("node1", "node2")
         lab.wait(lambda: self.count(lost) > before, "a node is left out")
         lab.run("node2", "nft", "delete table inet link")
         lab.wait_online(when="again")
@@ -166,22 +166,27 @@ chain in {{ type filter hook input priority 0; ip saddr {address} drop; }}
         self.check_delay_with_late_daemons()
 
     def check_delay_with_late_daemons(self):
-        """The coordinator sees its link down, and must rely on the report of node3. The delay
-        is a lower bound, which a slow machine cannot violate."""
+        """The coordinator sees its link down, and must rely on the report of a witness. The
+        delay is a lower bound, which a slow machine cannot violate."""
         lab = self.lab
+        deaf = self.status()["cluster"]["coordinator"]
+        lost, witness = (node for node in lab.nodes if node != deaf)
         down = ("is down", "corosync/corosync.log")
         before = self.count(*down)
         for node in lab.nodes:
             lab.freeze(node, "musterd")
-        # Three rounds of the token and consensus timeouts, plus one second.
-        earliest = time.monotonic() + 3 * 2.2 * lab.token_ms / 1000 + 1
-        self.break_link()
+        # Only Kronosnet's pings pass, not its data (type 0). Otherwise Corosync would form one
+        # ring after another, which also delays the fencing.
+        self.drop(lost, witness, "udp dport 5405 @th,72,8 0")
+        self.drop(lost, deaf)
         lab.wait(lambda: self.count(*down) >= before + 2, "the link is down at both ends")
+        # Three rounds of the token and consensus timeouts.
+        earliest = time.monotonic() + 3 * 2.2 * lab.token_ms / 1000
         for node in lab.nodes:
             lab.thaw(node, "musterd")
-        lab.wait(lambda: time.monotonic() > earliest, "the delay has passed")
-        self.assertEqual([one for one in lab.events("power-asked")
-                          if one["monotonic"] < earliest], [])
+        asked = lab.wait(lambda: lab.events("power-asked"), "a lasting failure leads to fencing")
+        self.assertEqual(asked[0]["node"], lost)
+        self.assertGreater(asked[0]["monotonic"], earliest)
 
 
 class Fabric(LabTest):
