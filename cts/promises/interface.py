@@ -335,6 +335,11 @@ class InterfaceTest(promise.PromiseTest):
         for node in self.lab.nodes:
             self.lab.shell(node, "cat >/tmp/alert && chmod 755 /tmp/alert", text=ALERT)
 
+    def stop_daemon(self) -> None:
+        """Lab.stop_daemon() can return while the daemon is still shutting down."""
+        self.lab.stop_daemon("node1")
+        self.lab.wait(lambda: not self.lab.processes("node1", r"^\S*musterd( |$)"), "musterd exits on node1")
+
     def inside(self, *parts: Part) -> None:
         """Run functions of the test program in a new process on node1, in the scratch directory."""
         ledger = Path(self.scratch, "ledger.json")

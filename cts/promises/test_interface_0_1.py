@@ -589,7 +589,7 @@ class Interface(InterfaceTest):
         self.inside(after_loss)
         self.lab.isolate("node2")
         self.inside(without_quorum)
-        self.lab.stop_daemon("node1")
+        self.stop_daemon()
         self.inside(without_daemon)
         self.assert_promises(328)
 

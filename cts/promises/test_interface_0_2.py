@@ -460,7 +460,7 @@ class Interface(InterfaceTest):
                     installed_names, settings, before_loss)
         self.lab.cut("node3")
         self.inside(after_loss)
-        self.lab.stop_daemon("node1")
+        self.stop_daemon()
         self.inside(daemon_gone)
         check_packages("muster", "muster-pacemaker-compat", "muster-lab", "muster-web", "libmuster0", "libmuster-dev")
         check_contract("0.2")
