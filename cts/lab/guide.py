@@ -25,7 +25,7 @@ import os
 import re
 import time
 import unittest
-from typing import Iterator
+from typing import Iterator, Sequence
 
 DOC = os.path.abspath(f"{os.path.dirname(__file__)}/../../doc")
 FOR_DEVELOPERS = ("architecture.md", "contributing.md")
@@ -117,14 +117,19 @@ class Runner(unittest.TestCase):
     """A subclass provides the machines: execute(), and a method event_NAME for each event."""
 
     wait_s: float  # how long a command is repeated
-    pause_s = 0.3  # between the repetitions
+    pause_s = 0.3  # between the repetitions; up to four times as long late in a wait
     fencing = FENCING  # one device for each node
     nodes: list[str]  # set by event_setup()
+    page = ""  # the name of the page under test
     steps: list[Step]  # of the page under test
     join = ""  # the last join command that was printed
 
     def execute(self, host: str, command: str) -> tuple[int, str]:
         """Returns the exit status and the output."""
+        raise NotImplementedError
+
+    def cluster_reset(self) -> None:
+        """Restores the configuration that event_setup() left, for the next page of a sequence."""
         raise NotImplementedError
 
     def cluster_create(self, options: str = "", settings: str = "") -> None:
@@ -137,14 +142,15 @@ class Runner(unittest.TestCase):
 
     def command_run(self, step: Step, host: str) -> None:
         command = JOIN.sub(self.join, step.command)
-        end = time.monotonic() + (self.wait_s if step.is_repeated else 0)
+        start = time.monotonic()
+        end = start + (self.wait_s if step.is_repeated else 0)
         while True:
             status, output = self.execute(host, command)
             is_accepted = step.accepts(status, output)
             if is_accepted or time.monotonic() >= end:
                 break
-            time.sleep(self.pause_s)
-        report = f"line {step.line}: root@{host}# {command}\n{output}exit {status}"
+            time.sleep(min(max(self.pause_s, (time.monotonic() - start) / 5), 4 * self.pause_s))
+        report = f"{self.page} line {step.line}: root@{host}# {command}\n{output}exit {status}"
         if os.environ.get("GUIDE_VERBOSE"):
             print(report, flush=True)
         self.assertTrue(is_accepted, report)
@@ -159,21 +165,33 @@ class Runner(unittest.TestCase):
             with concurrent.futures.ThreadPoolExecutor() as pool:
                 list(pool.map(lambda host: self.command_run(step, host), self.nodes))
 
+    def pages_run(self, pages: dict[str, list[Step]]) -> None:
+        setup = next(iter(pages.values()))[0]
+        self.assertEqual(setup.event[:1], ["setup"], "the page names its machines first")
+        for index, (name, found) in enumerate(pages.items()):
+            self.page, self.steps = name, found
+            self.assertEqual(found[0].event, setup.event, f"{name} needs other machines")
+            if index:
+                self.cluster_reset()
+            else:
+                self.step_run(setup)
+            for step in found[1:]:
+                self.step_run(step)
+
     @classmethod
-    def pages_add(cls, kind: str | None = None) -> None:
-        """Adds one test for each page with commands, such as test_recipes_nginx: either for the
-        pages that start with "setup vm" or "setup lab", as 'kind' says, or for the others."""
+    def pages_add(cls, kind: str | None = None, sequences: Sequence[Sequence[str]] = ()) -> None:
+        """Adds one test for each page with commands, such as test_recipes_haproxy: either for the
+        pages that start with "setup vm" or "setup lab", as 'kind' says, or for the others.
+        The pages of a sequence are one test, and share their machines."""
+        pages = {}
         for path in sorted(glob.glob(f"{DOC}/**/*.md", recursive=True)):
             name = os.path.relpath(path, DOC)
             with open(path, encoding="utf-8") as page:
                 found = [] if name in FOR_DEVELOPERS else list(steps(page.read()))
-
-            def test(self: Runner, found: list[Step] = found) -> None:
-                self.assertEqual(found[0].event[:1], ["setup"], "the page names its machines first")
-                self.steps = found
-                for step in found:
-                    self.step_run(step)
-
             own = [one for one in ("vm", "lab") if found and found[0].event == ["setup", one]]
             if found and own == ([kind] if kind else []):
-                setattr(cls, "test_" + re.sub(r"\W", "_", name[:-3]), test)
+                pages[name[:-3]] = found
+        groups = [{name: pages.pop(name) for name in names} for names in sequences]
+        for group in groups + [{name: found} for name, found in pages.items()]:
+            setattr(cls, "test_" + re.sub(r"\W", "_", "_and_".join(group)),
+                    lambda self, group=group: self.pages_run(group))

@@ -3,7 +3,8 @@
 """Runs every command of the guides in doc/ on booted machines; guide.py describes the format.
 
 The machines are node1 to node3 (192.0.2.1 to .3), with management controllers at .101 to .103.
-The others in NUMBERS boot when a guide first names them. GUIDE_VERBOSE=1 prints all output."""
+The others in NUMBERS boot when a guide first names them. GUIDE_VERBOSE=1 prints all output.
+"-k nginx" selects the test that has this page."""
 
 import contextlib
 import os
@@ -29,6 +30,15 @@ from muster_lab import watchdog  # noqa: E402
 
 NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "witness": 9, "worker1": 11,
            "worker2": 12, "client": 99}
+# These pages share a cluster, which costs more than most pages do. Only the configuration is reset
+# in between, so no page may follow one that does a part of its work or leaves a node unusable.
+SEQUENCES = (
+    ("operations/post-mortem", "jobs", "concepts", "operations/maintenance", "pacemaker"),
+    ("operations/upgrade", "operations/monitoring", "fencing", "operations/backup"),
+    ("recipes/nginx", "operations/ports"),
+    ("operations/drills", "operations/troubleshooting"),
+)
+INITIAL = "/var/lib/initial.crm"
 # A disk that boots and halts the processor: cli, hlt, jmp to hlt.
 HALT_DISK = (b"\xfa\xf4\xeb\xfd".ljust(510, b"\0") + b"\x55\xaa").ljust(1 << 20, b"\0")
 # A container cannot give libvirt its own devices, cgroups and namespaces.
@@ -40,7 +50,7 @@ class Guides(guide.Runner):
 
     @classmethod
     def setUpClass(cls):
-        cls.packages = test_package.packages_get(cls)
+        cls.packages = [path for path in test_package.packages_get(cls) if "-dbgsym_" not in path]
         # Installed once: it costs a machine more than the rest of most guides.
         cls.template = test_systemd.Machine()
         cls.addClassCleanup(cls.template.end)
@@ -56,6 +66,7 @@ class Guides(guide.Runner):
     @classmethod
     def bare_make(cls, machine):
         machine.make()
+        test_setup.mask_generators(machine)
         for package in cls.packages:
             shutil.copy(package, machine.path("root"))
         machine.write(test_setup.CONF[1:], test_setup.EXAMPLE)
@@ -107,6 +118,12 @@ class Guides(guide.Runner):
             self.machine(name, is_installed=kind != "packages")
         if kind == "cluster":
             self.cluster_create()
+            self.machines["node1"].run(f"muster configure save {INITIAL}")
+
+    def cluster_reset(self):
+        for command in (f"muster --wait --force configure load replace {INITIAL}",
+                        "muster wait --timeout 5 && muster status"):
+            self.step_run(guide.Step(0, command, "node1", is_repeated=True))
 
     def watchdog_serve(self, name, server):
         """The thread must last, because a machine dies with the thread that booted it."""
@@ -152,6 +169,8 @@ class Guides(guide.Runner):
 
     def event_screenshot(self, host, name):
         """Logs in as the tutorial's user; GUIDE_SCREENSHOTS=1 replaces the image."""
+        if not shutil.which("chromium"):
+            self.skipTest("chromium is not installed")
         self.machines[host].wait("muster wait --timeout 5 && curl -sk https://127.0.0.1:7630", "the console")
         inside = ["nsenter", "-t", str(self.machines[host].init), "-n"]
         with Browser("--ignore-certificate-errors",
@@ -196,5 +215,5 @@ if __name__ == "__main__":
     if not shutil.which("ipmi_sim") or not shutil.which("systemd-nspawn"):
         print("ipmi_sim or systemd-nspawn is not installed")
         sys.exit(SKIPPED)
-    Guides.pages_add()
+    Guides.pages_add(sequences=SEQUENCES)
     run_tests()

@@ -90,6 +90,14 @@ def guide():
             re.findall(r"^\.Bd -literal.*?\n(.*?)^\.Ed", part.group(1), re.M | re.S)]
 
 
+def mask_generators(machine):
+    """systemd's own generators have nothing to do in a container, but cost as much as the rest
+    of each daemon-reload. test_package.py keeps them. An empty file masks a generator."""
+    for name in os.listdir(machine.path("usr/lib/systemd/system-generators")):
+        if name.startswith("systemd-"):
+            machine.write(f"etc/systemd/system-generators/{name}", "")
+
+
 class Network:
     """What the machines are plugged into: a bridge of its own.
 
