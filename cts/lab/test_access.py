@@ -16,6 +16,7 @@ import sys
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
+from commands import read_definitions  # noqa: E402
 from lab import DUMMY, GATE_AGENT, Lab, LabTest, run_tests  # noqa: E402
 
 USERS = {"anna": 7001, "bert": 7002, "eve": 7003, "carl": 7004}
@@ -538,8 +539,7 @@ class Secrets(Users):
 
     def command_lines(self):
         """Each command of the table, with each kind of argument, and Pacemaker's tools."""
-        with open(f"{HERE}/../../tools/muster/command.def", encoding="utf-8") as file:
-            names = re.findall(r'^COMMAND\("([^"]+)"', file.read(), re.MULTILINE)
+        names = [name for name, row in read_definitions().items() if row.startswith("COMMAND")]
         self.assertIn("revisions", names)
         lines = [f"muster {name} {arguments}" for name in names
                  for arguments in ("--full", "--format json", "db --full", "1 --format json")]

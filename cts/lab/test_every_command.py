@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What holds for all commands of muster: JSON output, and the units of durations.
 
-The commands come from the command table, so a new one fails here until it has an example."""
+A new command fails here until it has a sample in commands.py."""
 
 import json
 import os
@@ -12,88 +12,9 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import Lab, LabTest, run_tests  # noqa: E402
+from commands import CHANGES, CONFIGURATION, OTHERS  # noqa: E402
+from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
 
-DUMMY = "ocf:heartbeat:Dummy"
-CONFIGURATION = f"""property stonith-enabled=false
-node node1 attributes rack=7 utilization cpu=4
-primitive a {DUMMY} params fake=x meta priority=1 utilization cpu=1 op monitor interval=60s
-primitive b {DUMMY}
-primitive c {DUMMY}
-primitive d {DUMMY}
-primitive cron ocf:muster:schedule params when=yearly command=true
-group g c
-primitive state ocf:pacemaker:Stateful
-clone states state meta promotable=true
-role reader read xpath:/cib
-alert note /bin/true
-"""
-# Arguments with which a command succeeds; default: none. Changes are tried twice: as a dry
-# run, and on a copy.
-CHANGES = {
-    "apply": "/run/base.crm --yes",
-    "configure load": "update /run/base.crm",
-    "configure filter": "'sed s/fake=x/fake=y/'",
-    "configure edit": "a",
-    "configure primitive": f"new {DUMMY}",
-    "configure group": "new a b",
-    "configure clone": "new b",
-    "configure ms": "new b --force",
-    "configure bundle": "new docker image=any --force",
-    "configure rsc_template": f"new {DUMMY}",
-    "configure location": "new a 5: node1",
-    "configure colocation": "new 5: a b",
-    "configure order": "new Mandatory: a b",
-    "configure rsc_ticket": "new paper: a",
-    "configure tag": "new: a b",
-    "configure node": "node1 attributes rack=8",
-    "configure property": "batch-limit=5",
-    "configure rsc_defaults": "priority=2",
-    "configure op_defaults": "timeout=30s",
-    "configure monitor": "b 30s",
-    "configure role": "new read xpath:/cib",
-    "configure acl_target": "nobody reader",
-    "configure acl_group": "nogroup reader",
-    "configure alert": "new /bin/true",
-    "configure xml": """'<tag id="new"><obj_ref id="a"/></tag>'""",
-    "configure delete": "b --force",
-    "configure rename": "b new --force",
-    "configure modgroup": "g add d",
-    "configure set": "a.fake y",
-    "configure erase": "--force --yes",
-    "configure default-timeouts": "a",
-    "configure upgrade": "force",
-    "resource start": "a", "resource stop": "a", "resource manage": "a",
-    "resource unmanage": "a", "resource maintenance": "a on", "resource clear": "a",
-    "resource promote": "states", "resource demote": "states",
-    "resource move": "a node1 --force", "resource ban": "a node1 --force",
-    "resource trace": "a start", "resource untrace": "a",
-    "node standby": "node1 --force", "node online": "node1",
-    "node maintenance": "node1", "node ready": "node1",
-    "maintenance on": "", "maintenance off": "",
-    "assist template": "b d", "assist weak-bond": "a b",
-}
-# In the order in which they run.
-OTHERS = {
-    "why": "a", "plan": "/run/base.crm", "diff": "0.1", "simulate": "node-down node1",
-    "rollback": "current --yes", "report": "-o /run/report.tar.gz", "api": "status",
-    "configure save": "-", "configure validate-all": "a",
-    "resource locate": "a g", "resource restart": "b", "resource fail": "b",
-    "resource param": "a show fake", "resource meta": "a show priority",
-    "resource utilization": "a show cpu", "resource failcount": "a show node1",
-    "resource constraints": "a", "node attribute": "node1 show rack",
-    "node utilization": "node1 show cpu", "node status-attr": "node1 set mood good",
-    "node drain": "node1 --dry-run",
-    "maintenance start": "resource d", "maintenance stop": "resource d",
-    "job submit": "--wait -- echo hello", "job show": "1", "job output": "1", "job wait": "1",
-    "schedule run": "cron --wait", "schedule preview": "cron",
-    "schedule import": "--system /run/crontab",
-    "site ticket": "grant paper --force --yes",
-    "cib new": "copy", "cib diff": "copy", "cib reset": "copy", "cib commit": "copy",
-    "cib delete": "copy", "cib import": "/run/base.xml imported",
-    "cibstatus save": "/run/saved.xml", "fence disk": "create /var/lib/sbd.img",
-    "ra list": "ocf heartbeat", "ra info": DUMMY, "ra validate": DUMMY, "ra providers": "Dummy",
-}
 # These need a terminal, a shell, another node, a fence device, a waiting job or systemd;
 # "configure user" is always refused.
 ONLY_FAILING = re.compile(
