@@ -343,7 +343,9 @@ except ConnectionRefusedError:
         lab.wait(lambda: served_by() == "node1", "node1 serves")
         self.assertIn(ADDRESS, lab.addresses("node1"))
         starts = [e for e in lab.events("exec") if e["command"][-1] == "start"]
-        if lab.ask("status")["trace"]:
+        with self.subTest("the trace has the agents"):
+            if not lab.ask("status")["trace"]:
+                self.skipTest("this machine does not let a lab trace processes")
             self.assertEqual([e["instance"] for e in starts], ["ip", "web"])
         lab.cut("node1")
         self.assertEqual(served_by(), "")
@@ -440,22 +442,26 @@ class ManyLabs(unittest.TestCase):
                 lab.halt("node1")
                 self.assertFalse(lab.is_on("node1"))
 
+    @unittest.skipIf(shutil.which("musterd", path=place.PATH), "Muster is installed on this machine")
+    def test_a_missing_daemon_is_refused(self):
+        self.check_refusal(("up", "1"), "--build DIR")
+
     def test_refusals_name_the_thing_and_the_next_step(self):
         """People read these at night."""
-        is_installed = shutil.which("musterd", path=place.PATH)
         for words, text in (
-                *([] if is_installed else [(("up", "1"), "--build DIR")]),
                 (("up", "0"), "expected 1 to 32"),
                 (("up", "1", "--name", "No Lab"), 'lab name "No Lab"'),
                 (("status", "--name", "absent"), "muster-lab up 3"),
                 (("exec", "--name", "absent", "node1", "true"), "not running"),
                 (("--name", "absent", "exec", "node1", "true"),
                  '"absent" is not running')):
-            done = subprocess.run([PROGRAM, *words], capture_output=True,
-                                  text=True, check=False)
-            self.assertEqual(done.returncode, 1)
-            self.assertIn(text, done.stderr)
-            self.assertEqual(len(done.stderr.splitlines()), 1)
+            self.check_refusal(words, text)
+
+    def check_refusal(self, words, text):
+        done = subprocess.run([PROGRAM, *words], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(text, done.stderr)
+        self.assertEqual(len(done.stderr.splitlines()), 1)
 
 
 class Devices(LabTest):

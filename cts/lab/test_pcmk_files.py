@@ -86,7 +86,9 @@ class Files(LabTest):
         self.until(f"crm_simulate -S -x {path} | grep -E 'Stop +replayed'")
         self.assertEqual(self.shell(f"stat -c %a {path}").strip(), "600")
         self.until(f"grep -F 'Source={path})' /var/log/musterd.log")
-        if shutil.which("crm"):
+        with self.subTest("crmsh reads the log"):
+            if not shutil.which("crm"):
+                self.skipTest("crmsh is not installed")
             self.lab.write("node1", "/run/transitions.py", TRANSITIONS)
             found = self.shell("/usr/bin/python3 /run/transitions.py </var/log/musterd.log")
             self.assertEqual(found.split()[-2:], ["start", "Complete"])

@@ -51,7 +51,9 @@ class Remote(LabTest):
 
         # Where root may raise a priority, the daemon does, and its agents do not inherit it.
         daemon = next(iter(lab.processes("remote1", r"muster-remoted( |$)")))
-        if lab.shell("remote1", "nice -n -1 nice 2>/dev/null").split() == ["-1"]:
+        with self.subTest("priorities"):
+            if lab.shell("remote1", "nice -n -1 nice 2>/dev/null").split() != ["-1"]:
+                self.skipTest("root may not raise a priority on this machine")
             self.assertLess(os.getpriority(os.PRIO_PROCESS, daemon), 0)
             self.assertEqual(lab.shell("remote1", "sort -u /run/niceness").split(), ["0"])
 

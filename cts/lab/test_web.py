@@ -219,9 +219,11 @@ class Web(LabTest):
 
 
 if __name__ == "__main__":
-    missing = [program for program in ("chromium", "curl", "openssl", "systemd-socket-activate",
-                                       "muster-web") if not shutil.which(program)]
-    if missing and not os.environ.get("MUSTER_TREE"):
+    needed = ["chromium", "curl", "openssl", "systemd-socket-activate"]
+    if not os.environ.get("MUSTER_TREE"):
+        needed.append("muster-web")
+    missing = [program for program in needed if not shutil.which(program)]
+    if missing:
         print("not installed:", ", ".join(missing))
         sys.exit(SKIPPED)
     run_tests()
