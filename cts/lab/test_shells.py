@@ -19,15 +19,15 @@ done
 top=/run/shells
 mkdir -p $top/orig $top/sbin $top/daemons /usr/lib/pacemaker
 mount --bind /usr/sbin $top/orig
-for file in $top/orig/*; do
-    ln -sfn "$file" $top/sbin/
-done
-for file in $helpers/*; do
-    case $file in
-    */pacemaker-*) ln -sfn "$file" $top/daemons/ ;;
-    *) ln -sfn "$file" $top/sbin/ ;;
-    esac
-done
+if [ ! -L $top/sbin/cibadmin ]; then
+    ln -sfn $top/orig/* $top/sbin/
+    for file in $helpers/*; do
+        case $file in
+        */pacemaker-*) ln -sfn "$file" $top/daemons/ ;;
+        *) ln -sfn "$file" $top/sbin/ ;;
+        esac
+    done
+fi
 mount --bind $top/sbin /usr/sbin
 mount --bind $top/daemons /usr/lib/pacemaker
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=$top LC_ALL=C.UTF-8 TERM=dumb
