@@ -45,7 +45,7 @@ primitive job ocf:heartbeat:anything params binfile=/bin/sleep cmdline_options=5
 location job-here job 100: beta
 primitive db ocf:heartbeat:pgsql params pgctl={PROGRAMS}/pg_ctl pgdata={DATA} \
  rep_mode=sync node_list="beta gamma" master_ip=192.0.2.3 xlog_check_count=1 \
- socketdir=/run/postgresql logfile=/var/lib/pgsql/log \
+ socketdir=/run/postgresql logfile=/var/lib/pgsql/log psql={PROGRAMS}/psql \
  op start timeout=120s op stop timeout=120s op promote timeout=120s op notify timeout=90s \
  op monitor interval=4s timeout=60s role=Master op monitor interval=3s timeout=60s role=Slave
 ms databases db meta notify=true clone-max=2
@@ -89,16 +89,19 @@ FIX_PROMOTION = ("sed -i 's/crm_attribute -p /crm_attribute --promotion=$OCF_RES
 BROKEN_UNIT = "etc/systemd/system/musterd.service.d/broken.conf"
 # One connection, and one row after the other until the file is there; then how many
 # were sent and how many are there.
-WRITER = f"""number=0
-while [ ! -e "$1" ]; do
-    number=$((number + 1)); echo "insert into written values ($number);"; sleep 0.03
-done | {PROGRAMS}/psql -XAtq -v ON_ERROR_STOP=1 "host=192.0.2.3 user=postgres" || exit
+WRITER = f"""{sys.executable} -uc 'import os, sys, time
+number = 0
+while not os.path.exists(sys.argv[1]):
+    number += 1
+    print("insert into written values (%d);" % number)
+    time.sleep(0.03)
+' "$1" | {PROGRAMS}/psql -XAtq -v ON_ERROR_STOP=1 "host=192.0.2.3 user=postgres" || exit
 {PROGRAMS}/psql -XAtq "host=192.0.2.3 user=postgres" \
     -c "select count(*) > 100 and count(*) = max(number) from written"
 """
 # Prints how many requests there were, and each that failed.
 CLIENT = f"""
-import signal, sys, time, urllib.request
+import signal, socket, sys, time
 count = 0
 def end(*_):
     print(count, "requests", flush=True)
@@ -107,7 +110,11 @@ signal.signal(signal.SIGTERM, end)
 while True:
     count += 1
     try:
-        urllib.request.urlopen("http://{ADDRESS}/", timeout=5).read()
+        with socket.create_connection(("{ADDRESS}", 80), 5) as server:
+            server.sendall(b"GET / HTTP/1.0\\r\\n\\r\\n")
+            response = server.makefile("rb").read()
+        if not response.startswith(b"HTTP/1.1 200") or not response.endswith(b"here\\n"):
+            print("failed:", response, flush=True)
     except OSError as error:
         print("failed:", error, flush=True)
     time.sleep(0.02)
@@ -131,6 +138,7 @@ class PacemakerTest(unittest.TestCase):
         machine = test_systemd.Machine()
         self.addCleanup(machine.end)
         machine.make()
+        test_setup.mask_generators(machine)
         packages = glob.glob(f"{os.environ.get('MUSTER_PACKAGES')}/muster_*.deb")
         if not packages and not test_systemd.Systemd.install_into(machine):
             self.skipTest("musterd is not built")
@@ -156,7 +164,7 @@ class PacemakerTest(unittest.TestCase):
         machine.run(FIX_PROMOTION)
         if packages:
             shutil.copy(packages[0], machine.path("muster.deb"))
-            machine.run("dpkg -i /muster.deb", timeout=600)
+            machine.run("dpkg --force-unsafe-io -i /muster.deb", timeout=600)
         return machine
 
 
@@ -188,6 +196,7 @@ class TwoNodes(PacemakerTest):
         self.assertNotIn("maintenance-mode", beta.run("crm configure show"))
 
 
+@unittest.skipUnless(PROGRAMS, "PostgreSQL is not installed")
 class Adopt(PacemakerTest):
     def clients(self):
         """One that reads and one that writes, and the file that ends the latter."""

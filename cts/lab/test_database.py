@@ -14,7 +14,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import SKIPPED, Lab, LabTest, run_tests  # noqa: E402
+from lab import HERE, SKIPPED, Lab, LabTest, run_tests  # noqa: E402
 
 ADDRESS = "10.77.0.100"
 DATA = "/var/lib/pgsql/data"
@@ -34,7 +34,7 @@ MAKE = f"""set -e; cd /
 as() {{ runuser -u postgres -- "$@"; }}
 install -d -o postgres -m 700 /var/lib/pgsql
 install -d -o postgres -m 2775 /run/postgresql
-as {PROGRAMS}/initdb -D {DATA} -A trust --locale=C.UTF-8 >/dev/null
+as {PROGRAMS}/initdb -N -D {DATA} -A trust --locale=C.UTF-8 >/dev/null
 cat >>{DATA}/postgresql.conf
 echo 'host all,replication all 10.77.0.0/24 trust' >>{DATA}/pg_hba.conf
 as {PROGRAMS}/pg_ctl -D {DATA} -l /dev/null -w start >/dev/null
@@ -42,14 +42,16 @@ as psql -qc 'create table written (number int primary key)'
 """
 COPY = f"""set -e; cd /
 install -d -o postgres -m 700 /var/lib/pgsql
-runuser -u postgres -- {PROGRAMS}/pg_basebackup -h "$1" -D {DATA} -c fast
+runuser -u postgres -- {PROGRAMS}/pg_basebackup -N -h "$1" -D {DATA} -c fast
 """
+# The default psql is a Perl wrapper, which costs more than the queries of a monitor.
 CONFIGURATION = f"""\
 primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"
 primitive ip ocf:heartbeat:IPaddr2 params ip={ADDRESS} nic=eth0 \\
   op monitor interval=10s
 primitive db ocf:heartbeat:pgsql params pgctl={PROGRAMS}/pg_ctl pgdata={DATA} \\
   rep_mode=sync node_list="node1 node2 node3" master_ip={ADDRESS} \\
+  psql={PROGRAMS}/psql \\
   xlog_check_count=1 socketdir=/run/postgresql logfile=/var/log/database \\
   op start timeout=120s op promote timeout=120s op demote timeout=120s \\
   op stop timeout=120s op notify timeout=90s \\
@@ -62,16 +64,9 @@ order ip-after-demotion 0: databases:demote ip:stop symmetrical=false
 property stonith-enabled=true no-quorum-policy=stop
 rsc_defaults resource-stickiness=100 migration-threshold=1
 """
-# Each number is written once, and told when it was acknowledged, until the file
-# is there that the first word names.
-CLIENT = f"""number=0
-while [ ! -e "$1" ]; do
-    number=$((number + 1))
-    timeout 5 {PROGRAMS}/psql -q \\
-        "host={ADDRESS} user=postgres connect_timeout=2" \\
-        -c "insert into written values ($number)" && echo "$number"
-done
-"""
+# The user and the database of sql_writer.py.
+MAKE_APP = ("as psql -q template1 -c 'create role app login superuser'"
+            " -c 'create database app template postgres'")
 
 
 class DatabaseTest(LabTest):
@@ -81,7 +76,7 @@ class DatabaseTest(LabTest):
 
     def make_database(self, first):
         """The node 'first' has the newest data, so the agent promotes it."""
-        self.lab.run(first, "sh", "-c", MAKE, text=SETTINGS)
+        self.lab.run(first, "sh", "-c", MAKE + MAKE_APP, text=SETTINGS)
         for node in self.lab.nodes:
             if node != first:
                 self.lab.run(node, "sh", "-c", COPY, "copy", first)
@@ -94,7 +89,7 @@ class DatabaseTest(LabTest):
         """What the server of a node answers; nothing when it does not."""
         done = self.lab.run(
             node, "timeout", "10", f"{PROGRAMS}/psql", "-XAtq", "-h",
-            "/run/postgresql", "-U", "postgres", "-c", query, check=False)
+            "/run/postgresql", "-U", "app", "-c", query, check=False)
         return done.stdout.split()
 
     def primaries(self):
@@ -112,7 +107,7 @@ class DatabaseTest(LabTest):
 
     def acknowledged(self):
         with open(self.log, encoding="ascii") as writes:
-            return [int(line) for line in writes if line.endswith("\n")]
+            return [int(line.split()[0]) for line in writes if line.endswith("\n")]
 
     def wait_for_writes(self, what):
         """Until the client is served again; by which node, of just one."""
@@ -125,18 +120,17 @@ class DatabaseTest(LabTest):
 
     def begin_client(self):
         self.log = f"{self.lab.places.run}/acknowledged"
-        command, environment = self.lab.command_in(
-            "client", ["sh", "-c", CLIENT, "client", f"{self.log}.all"])
-        with open(self.log, "w", encoding="ascii") as log, \
-                open(f"{self.log}.refused", "w", encoding="ascii") as refused:
-            client = subprocess.Popen(command, env=environment, stdout=log,
-                                      stderr=refused, stdin=subprocess.DEVNULL)
+        open(self.log, "wb").close()
+        client = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "--", "nsenter", "--net", "--target",
+             str(self.lab.node("client")["pid"]), sys.executable, f"{HERE}/sql_writer.py",
+             self.log, ADDRESS])
         self.addCleanup(self.end_client, client)
         return client
 
     def end_client(self, client):
-        with open(f"{self.log}.all", "w", encoding="ascii"):
-            client.wait()
+        client.kill()
+        client.wait()
 
     def assert_nothing_lost(self, primary):
         acknowledged = self.acknowledged()

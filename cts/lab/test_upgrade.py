@@ -175,6 +175,7 @@ class RollingUpgrade(test_database.DatabaseTest):
             self.assertEqual(self.good("job", "output", number), f"{name}\n")
         self.assertCountEqual(self.lines("runs"), jobs)
         self.check_downgrade()
+        self.assertEqual(self.wait_for_writes("after the downgrade"), primary)
         self.end_client(client)
         self.assert_nothing_lost(primary)
         writes = [number for number in self.acknowledged() if number >= first_write]
