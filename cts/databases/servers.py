@@ -159,8 +159,7 @@ class PostgreSQL(Server):
     LOCK = "/var/lib/pgsql/tmp/PGSQL.lock"
 
     def create(self) -> None:
-        self.lab.shell("node1", pgsql.MAKE + "as psql template1 -c 'create role app login superuser'"
-                       " -c 'create database app template postgres'", text=pgsql.SETTINGS)
+        self.lab.shell("node1", pgsql.MAKE + pgsql.MAKE_APP, text=pgsql.SETTINGS)
         for node in self.lab.nodes[1:]:
             self.lab.run(node, "sh", "-c", pgsql.COPY, "copy", "node1")
         self.lab.shell("node1", f"runuser -u postgres -- {pgsql.PROGRAMS}/pg_ctl -D {pgsql.DATA} stop")
