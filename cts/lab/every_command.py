@@ -10,7 +10,9 @@ import json
 import subprocess
 import sys
 
-TIMEOUT_S = 3.0  # Some commands follow the cluster until they are stopped.
+# Some commands follow the cluster until they are stopped. All others must finish on a busy
+# machine too, or their output is not searched.
+TIMEOUT_S = 20.0
 
 
 def run(command: list[str]) -> str:
