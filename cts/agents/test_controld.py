@@ -6,9 +6,14 @@ and for what it needs."""
 import os
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
 import xml.etree.ElementTree
+
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
 
 AGENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../agents/ocf/controld")
 ADDRESSES = "config/dlm/cluster/comms/1/addr_list"
@@ -109,4 +114,4 @@ class Controld(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

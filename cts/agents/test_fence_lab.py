@@ -16,6 +16,10 @@ import threading
 import unittest
 import xml.etree.ElementTree
 
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
+
 AGENT = os.path.join(os.path.dirname(os.path.abspath(__file__)),
                      "../../agents/fence/fence_lab")
 
@@ -145,7 +149,4 @@ class FenceLab(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    result = unittest.main(exit=False, verbosity=2).result
-    failed = len(result.failures) + len(result.errors)
-    print(f"{result.testsRun - failed} passed, {failed} failed")
-    sys.exit(1 if failed else 0)
+    suite.main()

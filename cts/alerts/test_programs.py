@@ -11,9 +11,14 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import threading
 import unittest
+
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
 
 PROGRAMS = os.path.abspath(f"{os.environ.get('srcdir') or '.'}/agents/alerts")
 FAILED = {"CRM_alert_kind": "resource", "CRM_alert_rsc": "web", "CRM_alert_task": "monitor",
@@ -132,4 +137,4 @@ class Programs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

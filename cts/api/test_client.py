@@ -17,6 +17,10 @@ import tempfile
 import threading
 import unittest
 
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
+
 SOURCE = os.path.abspath(os.environ.get("srcdir") or ".")
 BUILD = os.getcwd()
 HEADER = struct.Struct("<4sII")
@@ -152,4 +156,4 @@ class Client(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

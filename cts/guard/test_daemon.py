@@ -23,6 +23,10 @@ import time
 import unittest
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
+
 GUARD = os.path.abspath("daemon/muster-guard")
 WITNESS = os.path.abspath("daemon/muster-witness")
 ORDERER = os.path.abspath("cts/guard/orderer")
@@ -478,7 +482,7 @@ def main():
     with socket.socket() as any_socket:
         set_flags, up = 0x8914, 1
         fcntl.ioctl(any_socket, set_flags, struct.pack("16sH22x", b"lo", up))
-    unittest.main()
+    suite.main()
 
 
 if __name__ == "__main__":

@@ -16,6 +16,7 @@ never looked at in one moment: see both(). What one of them has acknowledged
 another learns a moment later: see LabTest.follow().
 """
 
+import functools
 import glob
 import json
 import os
@@ -31,7 +32,6 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOOLS = os.path.abspath(f"{HERE}/../../tools/lab")
 PROGRAM = f"{TOOLS}/muster-lab"
-SKIPPED = 77
 DEADLINE_S = 150
 PAUSE_S, LONGEST_PAUSE_S = 0.05, 0.25
 # Longer than any command of ours waits by itself.
@@ -76,13 +76,26 @@ exit 0
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, TOOLS)
+sys.path.append(os.path.dirname(HERE))
+import suite  # noqa: E402
 from muster_lab import arming, client, kernel, life, place  # noqa: E402
 from muster_lab.place import LabError  # noqa: E402
+
+SKIPPED = suite.SKIPPED
 
 
 def pause_since(begun):
     """The pause between two commands that poll: each costs processes, in the daemons too."""
     return min(max(PAUSE_S, (time.monotonic() - begun) / 6), LONGEST_PAUSE_S)
+
+
+@functools.lru_cache
+def is_sanitized(tree):
+    try:
+        with open(f"{tree}/usr/sbin/musterd", "rb") as program:
+            return b"__asan_init" in program.read()
+    except OSError:
+        return False
 
 
 class Lab:
@@ -116,6 +129,10 @@ class Lab:
             self.command += ["--tree", tree]
         elif build:
             self.command += ["--build", build]
+        self.is_sanitized = bool(tree) and is_sanitized(tree)
+        if self.is_sanitized:
+            for name in "ASAN_OPTIONS", "UBSAN_OPTIONS":
+                self.command += ["--env", f"{name}=log_path=/var/log/sanitizer"]
         if trace:
             self.command.append("--trace")
         self.places = place.Places(self.name)
@@ -138,8 +155,16 @@ class Lab:
         self.down()
 
     def down(self):
+        reports = self.sanitizer_reports() if self.is_sanitized else []
         subprocess.run([PROGRAM, "down", "--name", self.name], check=False,
                        timeout=COMMAND_S)
+        # The cluster recovers from a daemon that aborts, so the test itself may have passed.
+        if reports:
+            raise LabError("a sanitizer found an error:\n" + "\n".join(reports))
+
+    def sanitizer_reports(self):
+        logs = f"/proc/{client.keeper_pid(self.places)}/root{self.places.log_dir('*')}"
+        return [kernel.read_text(path) for path in glob.glob(f"{logs}/sanitizer.*")]
 
     def keep_logs(self):
         folder = os.environ.get("MUSTER_LAB_LOGS")
@@ -557,18 +582,14 @@ class LabTest(unittest.TestCase):
 def run_tests():
     """For test programs: skip without root, run, print the counts, exit."""
     if os.geteuid() != 0:
-        print("needs root")
-        sys.exit(SKIPPED)
+        suite.skip("a lab requires root")
     missing = [program for program in NEEDED
                if not shutil.which(program, path=place.PATH)]
     if missing:
-        print("not installed:", ", ".join(missing) + "; cts/packages installs"
-              " what tests need")
-        sys.exit(SKIPPED)
-    runner = unittest.TextTestRunner(verbosity=2, stream=sys.stdout)
-    result = unittest.main(module="__main__", exit=False,
-                           testRunner=runner).result
-    failed = len(result.failures) + len(result.errors)
-    passed = result.testsRun - failed - len(result.skipped)
-    print(f"{passed} passed, {failed} failed")
-    sys.exit(1 if failed or not result.testsRun else 0)
+        suite.skip(f"not installed: {', '.join(missing)}; run cts/packages")
+    probe = subprocess.run(
+        ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "ip", "link", "add", "type", "veth"],
+        env={"PATH": place.PATH}, capture_output=True, text=True, timeout=COMMAND_S, check=False)
+    if probe.returncode:
+        suite.skip(f"a lab requires namespaces: {probe.stderr.strip()}")
+    suite.main()

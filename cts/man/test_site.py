@@ -16,6 +16,8 @@ sys.dont_write_bytecode = True
 TOP = os.path.abspath(f"{os.path.dirname(__file__)}/../..")
 sys.path.insert(0, f"{TOP}/cts/web")
 from browser import Browser  # noqa: E402
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
 
 PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster/muster")
 KEYWORDS = ("quorum", "fencing", "stonith", "failover", "high availability")
@@ -93,4 +95,4 @@ if __name__ == "__main__":
     if missing:
         print(f"not installed: {', '.join(missing)}; run cts/packages")
         sys.exit(SKIPPED)
-    unittest.main(verbosity=2)
+    suite.main()

@@ -89,6 +89,9 @@ sed -n -e 's/^ *{"\([a-z_]*\)", offsetof.*/\1/p' \
     "$top/lib/sys/settings.c" >"$work/settings"
 demand settings muster.conf.5 '^\.It .*[ "]?' ''
 
+for program in mandoc groff; do
+    command -v "$program" >/dev/null || echo "skipped: $program is not installed"
+done
 for page in "$top"/man/*.[1-9]; do
     grep -rqF "man/${page##*/}" "$top"/*/*.am "$top"/daemon/*/*.am ||
         say "${page##*/}: is not installed"

@@ -19,6 +19,7 @@ import unittest
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import own_agents  # noqa: E402  pylint: disable=wrong-import-position
+import suite  # noqa: E402
 
 PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster/muster")
 SKIPPED = 77
@@ -111,4 +112,4 @@ def run_tests():
     if not os.path.exists(PROGRAM):
         print("not built:", PROGRAM)
         sys.exit(SKIPPED)
-    unittest.main()
+    suite.main()

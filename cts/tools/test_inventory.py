@@ -12,6 +12,10 @@ import sys
 import tempfile
 import unittest
 
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
+
 PROGRAM = os.path.abspath("daemon/muster-inventory")
 # A drill ignores paths with a directory named tmp.
 PARENT = next((path for path in (os.getcwd(), "/var/cache", os.path.expanduser("~"))
@@ -178,4 +182,4 @@ if __name__ == "__main__":
     if not PARENT:
         print("no directory outside of /tmp is writable")
         sys.exit(SKIPPED)
-    unittest.main()
+    suite.main()

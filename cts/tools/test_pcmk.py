@@ -19,6 +19,10 @@ import unittest
 import unittest.mock
 import xml.etree.ElementTree as ET
 
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
+
 PROGRAM = os.path.abspath("tools/crm_attribute")
 HEADER = struct.Struct("<4sII")
 REQUEST, RESPONSE = 1, 2
@@ -607,4 +611,4 @@ if __name__ == "__main__":
     if not os.path.exists(PROGRAM):
         print("not built:", PROGRAM)
         sys.exit(SKIPPED)
-    unittest.main()
+    suite.main()

@@ -6,10 +6,15 @@ Pacemaker is not installed or answers differently."""
 import os
 import shlex
 import subprocess
+import sys
 import tempfile
 import unittest
 import xml.etree.ElementTree as ET
 from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
 
 PROGRAM = Path("tools/crm_attribute").resolve()
 MUSTER = Path("tools/muster/muster").resolve()
@@ -101,4 +106,4 @@ class OnFile(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

@@ -18,6 +18,8 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from actions import actions, questions, read, routes  # noqa: E402
 from cluster import PASSWORD, Cluster, example, free_address  # noqa: E402
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
 
 SKIPPED = 77
 PROGRAM = "daemon/web/muster-web"
@@ -226,4 +228,4 @@ if __name__ == "__main__":
     if not os.path.exists(PROGRAM):
         print("needs muster-web")
         sys.exit(SKIPPED)
-    unittest.main(verbosity=2)
+    suite.main()

@@ -17,6 +17,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from cluster import PASSWORD, Cluster, example, generate, large  # noqa: E402
 from console_lab import Console  # noqa: E402
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import suite  # noqa: E402
 
 SKIPPED = 77
 PROGRAM = "daemon/web/muster-web"
@@ -367,4 +369,4 @@ if __name__ == "__main__":
     if not shutil.which("chromium") or not os.path.exists(PROGRAM):
         print("needs chromium and muster-web; cts/packages installs what tests need")
         sys.exit(SKIPPED)
-    unittest.main(verbosity=2)
+    suite.main()
