@@ -16,8 +16,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 RUN = os.environ.get("RUN_CRM", "cts/crm/run_crm")
-SYNTAX = Path(os.environ.get(
-    "CRM_SYNTAX", HERE.parent.parent.parent / "shared" / "crm-syntax"))
+SYNTAX = Path(os.environ.get("MUSTER_CASES", ""), "crm-syntax")
 TIMEOUT_S = 100
 
 # Sections whose objects may stand in any order, see its README.
@@ -295,7 +294,7 @@ def main(cases):
                 subprocess.TimeoutExpired) as error:
             failed += 1
             print(f"FAILED {name}\n{error}\n")
-    print(f"crm: {passed} passed, {failed} failed")
+    print(f"{passed} passed, {failed} failed")
     return 1 if failed or not passed else 0
 
 

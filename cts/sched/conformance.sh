@@ -10,17 +10,20 @@
 
 set -eu
 source=$(cd "${srcdir:-.}" && pwd)
-corpus=${CONFORMANCE:-$source/../shared/conformance}
 tool=$PWD/tools/mu_simulate
 
-if [ ! -d "$corpus" ]; then
-    echo "conformance: no $corpus here; the cases are not part of the project"
+if [ -z "${MUSTER_CASES:-}" ]; then
+    echo "skipped: MUSTER_CASES is not set; see cts/README"
     exit 77
 fi
+corpus=$MUSTER_CASES/conformance
 [ -x "$tool" ] || {
     echo "conformance: $tool is not built"
     exit 77
 }
+
+"$source/cts/sched/properties.py" --conformance
+"$source/cts/sched/reasons.py" --conformance
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

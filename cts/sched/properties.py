@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Looks whether what always holds for plans (cts/sched/properties.h) does, for
-made-up clusters and, where they are at hand, the conformance cases.
+made-up clusters or the conformance cases.
 
 usage: properties.py [--worst] [FIRST-LAST | FILE...], in the build folder
 
 With --worst: at what follows when an action fails, or its node is lost meanwhile.
-Without arguments: the conformance cases of tiers 1 and 2 in both ways, and the
-seeds 1-1000 and, for remote nodes, 190001-190100 of generate.py; for bundles,
-BUNDLE_SEEDS and the conformance cases named after them. The scenarios look at
+With --conformance alone: the conformance cases of tiers 1 and 2 and those of bundles, in
+both ways. Without arguments: the seeds 1-1000 and, for remote nodes, 190001-190100 of
+generate.py; for bundles, BUNDLE_SEEDS. The scenarios look at
 themselves (run_sched)."""
 
 import json
@@ -24,9 +24,6 @@ import generate
 
 PROGRAM = os.path.abspath("cts/sched/run_properties")
 HERE = os.path.dirname(os.path.abspath(__file__))
-SOURCE = os.path.dirname(os.path.dirname(HERE))
-CORPUS = os.environ.get("CONFORMANCE",
-                        os.path.join(SOURCE, "../shared/conformance"))
 TIER_MAX = 2
 BATCH_COUNT = 500
 BUNDLE_SEEDS = ["200001-200150", "200275-200275", "200392-200392", "250001-250050"]
@@ -40,12 +37,9 @@ def exceptions():
 
 
 def conformance():
-    index = os.path.join(CORPUS, "index.json")
-    if not os.path.exists(index):
-        print(f"properties: no {CORPUS} here; the seeds alone are looked at")
-        return []
-    with open(index, encoding="utf-8") as text:
-        return [os.path.join(CORPUS, "xml", test["name"] + ".xml")
+    corpus = os.path.join(os.environ["MUSTER_CASES"], "conformance")
+    with open(os.path.join(corpus, "index.json"), encoding="utf-8") as text:
+        return [os.path.join(corpus, "xml", test["name"] + ".xml")
                 for test in json.load(text)["tests"]
                 if test["tier"] <= TIER_MAX or test["name"].startswith("bundle-")]
 
@@ -78,12 +72,13 @@ def main():
     program = [PROGRAM]
     if words[:1] == ["--worst"]:
         program.append(words.pop(0))
-    if any(word.startswith("-") for word in words):
+    if sys.argv[1:] == ["--conformance"]:
+        rounds = [([PROGRAM], conformance()), ([PROGRAM, "--worst"], conformance())]
+    elif any(word.startswith("-") for word in words):
         print(__doc__, file=sys.stderr)
         return 2
-    rounds = [(program, words or conformance() + ["1-1000", "190001-190100", *BUNDLE_SEEDS])]
-    if len(sys.argv) == 1:
-        rounds.append(([PROGRAM, "--worst"], conformance()))
+    else:
+        rounds = [(program, words or ["1-1000", "190001-190100", *BUNDLE_SEEDS])]
     known = exceptions()
     failed = set()
     looked = set()

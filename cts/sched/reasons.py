@@ -4,9 +4,8 @@
 
 usage: reasons.py [FIRST-LAST | FILE...], in the build folder
 
-Without arguments: the scenarios, the conformance cases of tiers 1 and 2 where
-they are at hand, and the seeds 1-100 and, for bundles, 250001-250030 of
-generate.py.
+Without arguments: the scenarios, and the seeds 1-100 and, for bundles,
+250001-250030 of generate.py. With --conformance alone: the conformance cases.
 
 For every instance and node the reasons add up to the score that decided, and
 those for the promotion to the score for that: nothing is left unexplained.
@@ -187,6 +186,8 @@ def scenarios(folder):
 
 def main():
     words = sys.argv[1:]
+    if words == ["--conformance"]:
+        words = properties.conformance()
     if any(word.startswith("-") for word in words):
         print(__doc__, file=sys.stderr)
         return 2
@@ -196,8 +197,7 @@ def main():
     failed = total = 0
     with tempfile.TemporaryDirectory(prefix="reasons-") as folder, \
             tempfile.TemporaryDirectory(prefix="reasons-") as seeds:
-        words = words or [*scenarios(folder), *properties.conformance(),
-                          "1-100", "250001-250030"]
+        words = words or [*scenarios(folder), "1-100", "250001-250030"]
         for files in properties.batches(words, seeds):
             for path in files:
                 lines = list(Case(path).problems())
