@@ -63,8 +63,8 @@ AS_IF([test "x$enable_werror" = xyes], [MU_CFLAGS="$MU_CFLAGS -Werror"])
 
 MU_HARDENING=""
 AS_IF([test "x$enable_sanitize" = xyes], [
-  MU_CFLAGS="$MU_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=all dnl
--Wno-stack-usage -Wno-frame-larger-than -Wno-null-dereference"
+  MU_CFLAGS="$MU_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=all"
+  MU_TRY_FLAGS([MU_CFLAGS], [-Wno-stack-usage -Wno-frame-larger-than -Wno-null-dereference])
   MU_LDFLAGS="-fsanitize=address,undefined"
 ], [
   case " $CFLAGS " in

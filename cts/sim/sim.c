@@ -41,7 +41,7 @@ struct board {
 enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 
 /* What 'make check' runs: under sanitizers everything takes much longer. */
-#ifdef __SANITIZE_ADDRESS__
+#ifdef MU_SIM_SANITIZED
 static const char *const default_seeds[] = {"1-200", "6000001-6000030", "6500001-6500005",
                                             "8000001-8000010", "8500001-8500010",
                                             "10000001-10000020",
