@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Real Pacemaker nodes that run sbd become Muster nodes and go back, without a reset.
 
-The real sbd would reset the machine that runs the tests, so a script stands in for it.
-The diskless case takes as long again, and runs only if MUSTER_DISKLESS is set."""
+The real sbd would reset the machine that runs the tests, so a script stands in for it."""
 
 import os
 import shutil
@@ -12,7 +11,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import unittest
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -145,7 +143,6 @@ class WithDisk(SbdTest):
         self.assert_managed_by("Pacemaker", 30)
 
 
-@unittest.skipUnless(os.environ.get("MUSTER_DISKLESS"), "MUSTER_DISKLESS is not set")
 class Diskless(SbdTest):
     def test_there_and_back_after_a_failure(self):
         last = self.machines[-1]
