@@ -302,6 +302,10 @@ class Adopt(PacemakerTest):
         first.run("/usr/libexec/muster/pcmk/crm_attribute -t op_defaults -n timeout -v PT2M")
         first.run("muster configure property fencing-max-attempts=7")
         self.assertIn("misread 2 settings", first.run("muster cluster adopt --back --dry-run"))
+        # Makes musterd write cib.xml while it stops, as it does on a busy machine.
+        first.write("etc/systemd/system/musterd.service.d/late.conf",
+                    "[Service]\nExecStop=/usr/libexec/muster/pcmk/crm_attribute -N alpha -n late -v 1\n")
+        first.run("systemctl daemon-reload")
         self.change("muster cluster adopt --back")
         self.assertIn("timeout=2min", first.run("crm configure show"))
         self.assertIn("stonith-max-attempts=7", first.run("crm configure show"))

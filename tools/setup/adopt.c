@@ -47,6 +47,13 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
     adopt->is_retired = true;
     adopt->is_switching = true;
     code = mu_adopt_change_unit(adopt, &adopt->from, "disable");
+    /* musterd writes its copy of cib.xml until it exits. Pacemaker must not
+     * start from that copy, which is not converted and can be outdated. */
+    if (!code && mu_setup_manager_has_config(tool, &adopt->to.manager)) {
+        const char *copy;
+
+        code = mu_setup_state_retire_in(tool, adopt->to.manager.state, &copy);
+    }
     return code ? code : mu_adopt_change_unit(adopt, &adopt->to, "enable");
 }
 
