@@ -137,6 +137,8 @@ class Objects(OnFile):
         if os.path.exists("/usr/sbin/fence_dummy"):
             self.good("configure", "primitive", "power", "stonith:fence_dummy",
                       "op", "monitor", "interval=60s")
+        else:
+            print("\nskipped: no fence agents are installed")
         # What is not on this node may be on others.
         done = self.run_tool("configure", "primitive", "four",
                              "ocf:nobody:Nothing")
@@ -178,6 +180,9 @@ echo '<resource-agent name="A"><parameters><parameter name="version{version}"/><
         check(4)
         self.write_agent(f"a/b/{agent}", 5, then=f'mv {self.write_agent("next", 6)} "$0"')
         check(5)
+        check(6)
+        entry, = os.scandir(f"{self.folder}/.cache/muster/metadata")
+        os.truncate(entry, 70)
         check(6)
 
     @unittest.skipUnless(os.path.exists("/usr/sbin/fence_scsi"),

@@ -65,7 +65,7 @@ mu_agent_cache_locate(struct mu_arena *arena, const char *path)
     (void)close(fd);
     if (part >= 0 && mu_machine_boot_id(boot_id)) {
         key = mu_digest_keyed(key, boot_id, strlen(boot_id));
-        mu_digest_to_text(mu_digest_keyed(key, path, strlen(path)), entry.key);
+        entry.key = mu_digest_keyed(key, path, strlen(path));
         entry.file = file_of(arena, path);
     }
     return entry;
@@ -77,7 +77,8 @@ mu_agent_cache_get(struct mu_arena *arena, const struct mu_agent_cache_entry *en
 {
     const char *file = entry->file;
     int fd = file ? open(file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    char key[sizeof(entry->key)];
+    char stored[MU_DIGEST_TEXT_SIZE];
+    char expected[MU_DIGEST_TEXT_SIZE];
     struct stat kept;
     size_t size = 0;
     ssize_t part = 1;
@@ -86,8 +87,7 @@ mu_agent_cache_get(struct mu_arena *arena, const struct mu_agent_cache_entry *en
         return -ENOENT;
     }
     if (fstat(fd, &kept) || kept.st_uid != geteuid() || kept.st_size > TEXT_SIZE_MAX ||
-        read(fd, key, sizeof(key)) != (ssize_t)sizeof(key) ||
-        memcmp(key, entry->key, sizeof(key) - 1) != 0) {
+        read(fd, stored, sizeof(stored)) != (ssize_t)sizeof(stored)) {
         (void)close(fd);
         return -ENOENT;
     }
@@ -98,7 +98,8 @@ mu_agent_cache_get(struct mu_arena *arena, const struct mu_agent_cache_entry *en
     }
     (void)close(fd);
     *ret_size = size;
-    return size > 0 && part == 0 ? 0 : -ENOENT;
+    mu_digest_to_text(mu_digest_keyed(entry->key, *ret_text, size), expected);
+    return size > 0 && memcmp(stored, expected, sizeof(stored) - 1) == 0 ? 0 : -ENOENT;
 }
 
 void
@@ -108,7 +109,10 @@ mu_agent_cache_put(struct mu_arena *arena, const struct mu_agent_cache_entry *en
     char *file = entry->file ? mu_arena_strdup(arena, entry->file) : NULL;
     /* Only below a folder that is there: a home may not be ours to fill. */
     char *slash = file ? strstr(file, "/muster/") : NULL;
+    char digest[MU_DIGEST_TEXT_SIZE];
 
+    /* It covers the text too, so that a damaged entry is not used. */
+    mu_digest_to_text(mu_digest_keyed(entry->key, text, size), digest);
     for (; slash; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         if (mkdir(file, 0700) && errno != EEXIST) {
@@ -117,7 +121,7 @@ mu_agent_cache_put(struct mu_arena *arena, const struct mu_agent_cache_entry *en
         *slash = '/';
     }
     if (file) {
-        const char *content = mu_text_make(arena, "%s\n%.*s", entry->key, (int)size, text);
+        const char *content = mu_text_make(arena, "%s\n%.*s", digest, (int)size, text);
         /* Best effort: next time the agent is asked again. */
         int error = mu_tool_write_file(file, content, strlen(content));
 

@@ -16,8 +16,8 @@
 #include "base/digest.h"
 
 struct mu_agent_cache_entry {
-    char *file;                    /* Null: this agent cannot be cached. */
-    char key[MU_DIGEST_TEXT_SIZE]; /* The first line of a valid file. */
+    char *file;           /* Null: this agent cannot be cached. */
+    struct mu_digest key; /* Identifies the agent's file. */
 };
 
 /* Returns the entry for the agent at 'path'. Call it before you run the agent, which might be
