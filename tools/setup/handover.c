@@ -571,6 +571,7 @@ configuration_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
 
     mu_text_buffer_init(&text, &tool->arena);
     matches_remove(bare, is_saved_set);
+    (void)mu_handover_convert(tool, to, bare);
     mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"),
                         0, &text);
     mu_doc_free(bare);
