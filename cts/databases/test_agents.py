@@ -57,6 +57,10 @@ RESOURCES = {
                          attribute("cpu_cores", "[0-9]+")),
     "color": with_state("ocf:pacemaker:attribute params state=/run/color name=color active_value=red",
                         "/run/color", attribute("color", "red")),
+    "health": with_state("ocf:pacemaker:HealthCPU params state=/run/health dampening=1s", "/run/health",
+                         attribute("#health-cpu", "green|yellow|red")),
+    "speed": with_state("ocf:pacemaker:ifspeed params iface=eth0 name=speed dampen=1",
+                        "/run/resource-agents/ifspeed-speed", attribute("speed", "[0-9]+")),
     "capacity": with_state("NodeUtilization", "/run/resource-agents/*capacity*",
                            attribute("cpu", "[0-9]+", "-t nodes -z")),
 }
