@@ -442,9 +442,10 @@ class ManyLabs(unittest.TestCase):
                 lab.halt("node1")
                 self.assertFalse(lab.is_on("node1"))
 
-    @unittest.skipIf(shutil.which("musterd", path=place.PATH), "Muster is installed on this machine")
     def test_a_missing_daemon_is_refused(self):
-        self.check_refusal(("up", "1"), "--build DIR")
+        hide = "".join(f"mount --bind /dev/null {directory}/musterd && " for directory in place.PATH.split(":")
+                       if shutil.which("musterd", path=directory))
+        self.check_refusal(("up", "1"), "--build DIR", "unshare", "--mount", "sh", "-c", hide + 'exec "$0" "$@"')
 
     def test_refusals_name_the_thing_and_the_next_step(self):
         """People read these at night."""
@@ -457,8 +458,8 @@ class ManyLabs(unittest.TestCase):
                  '"absent" is not running')):
             self.check_refusal(words, text)
 
-    def check_refusal(self, words, text):
-        done = subprocess.run([PROGRAM, *words], capture_output=True, text=True, check=False)
+    def check_refusal(self, words, text, *wrapper):
+        done = subprocess.run([*wrapper, PROGRAM, *words], capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 1)
         self.assertIn(text, done.stderr)
         self.assertEqual(len(done.stderr.splitlines()), 1)
