@@ -41,6 +41,16 @@ else
     echo "skipped: the source is not a git repository"
 fi
 
+# The tarball can be made again from itself, and obeys another prefix.
+mkdir "$build/again"
+configure=$(realpath "$unpacked")/configure
+(cd "$build/again" && "$configure" -q --disable-dependency-tracking --prefix=/opt/muster && make -s distdir)
+none "installed outside of --prefix" "$(
+    make -n -C "$build/again" install DESTDIR=/DESTDIR | grep -o '/DESTDIR/[[:alnum:]/._-]*' |
+        grep -v '^/DESTDIR/opt/muster/' | sort -u
+)"
+rm -rf "$build/again"
+
 make -s -C "$build" uninstall DESTDIR="$tree" >/dev/null
 none 'left by "make uninstall"' "$(find "$tree" ! -type d)"
 make -s -C "$build" distclean
