@@ -5,6 +5,7 @@ It reports in the form that cts/runner/outcome.py reads. Only a case that ran to
 passed, and a program whose cases were all skipped exits with status 77."""
 
 import os
+import signal
 import sys
 import unittest
 from typing import Any, NoReturn, Sequence
@@ -26,6 +27,15 @@ class Result(unittest.TextTestResult):
 
     passed = 0
 
+    def startTestRun(self) -> None:
+        signal.signal(signal.SIGTERM, self.terminate)
+
+    def terminate(self, *_: object) -> None:
+        """Fails the current case and starts no other, so that the cleanups still run."""
+        signal.signal(signal.SIGTERM, lambda *_: None)
+        self.stop()
+        sys.exit(128 + signal.SIGTERM)
+
     def addSuccess(self, test: unittest.TestCase) -> None:
         super().addSuccess(test)
         self.passed += 1
@@ -45,6 +55,6 @@ def main() -> NoReturn:
         print(f"skipped: {reason}")
     failed = len(result.failures) + len(result.errors) + len(result.unexpectedSuccesses)
     print(f"{result.passed} passed, {failed} failed")
-    if failed or not (result.passed or result.skipped):
+    if failed or result.shouldStop or not (result.passed or result.skipped):
         sys.exit(1)
     sys.exit(0 if result.passed else SKIPPED)

@@ -48,6 +48,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--jobs must be at least 1")
     if arguments.work and arguments.work.resolve().is_relative_to(TOP):
         parser.error("--work is inside the tree that is copied; name a directory outside it")
+    if arguments.work and arguments.work.exists() and not arguments.work.is_dir():
+        parser.error(f"--work: {arguments.work} is not a directory")
     return arguments
 
 
@@ -98,12 +100,12 @@ def run_steps(pool: Pool, plan: Plan, names: list[str]) -> list[Step]:
 
 def check(arguments: argparse.Namespace, work: Path) -> bool:
     resolve_cases()
+    print(f"cts/check: building in {work}", flush=True)
     copy_source(work)
     pool = Pool(work, arguments.jobs, arguments.fail_fast)
     for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:
         if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, lambda *_: setattr(pool, "is_stopping", True))
-    print(f"cts/check: building in {work}", flush=True)
     names = arguments.names or [*SHORT, *(FULL if arguments.full else ())]
     steps = run_steps(pool, Plan(work, arguments.jobs), names)
     passed, failed = print_summary(pool, steps, arguments.strict)

@@ -29,13 +29,11 @@ class Outcome:
 def reported_cases(output: str) -> tuple[int, int]:
     """Returns the numbers of passed and failed cases."""
     totals = re.findall(r"(?m)^(\d+) passed, (\d+) failed\b", output)
-    if totals:
-        return int(totals[-1][0]), int(totals[-1][1])
     suites = re.findall(r"(?m)^\d+%: Checks: (\d+), Failures: (\d+), Errors: (\d+)", output)
-    if not suites:
-        return 1, 0
     failed = sum(int(failures) + int(errors) for _, failures, errors in suites)
-    return sum(int(ran) for ran, _, _ in suites) - failed, failed
+    if totals:
+        return int(totals[-1][0]), max(int(totals[-1][1]), failed)
+    return sum(int(ran) for ran, _, _ in suites) - failed if suites else 1, failed
 
 
 def parse(status: int, output: str) -> Outcome:

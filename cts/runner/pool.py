@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs steps in parallel, in the order of their list, each after the steps that it needs.
 
-Every step has a deadline, a log and a session of its own. A step runs at most once in a work
-directory, where its outcome is stored; one that was interrupted or could not start has none."""
+Every step has a deadline, a log and a session of its own. Its outcome is stored in the work
+directory, and a later run there repeats only the steps that were skipped or did not finish."""
 
 import contextlib
 import json
@@ -159,7 +159,8 @@ class Pool:
         for step in steps:
             with contextlib.suppress(FileNotFoundError):
                 stored = json.loads(self.log(step).with_suffix(".json").read_text())
-                self.outcomes[step.name] = Outcome(**stored)
+                if stored["failed"] or not stored["skips"]:
+                    self.outcomes[step.name] = Outcome(**stored)
         try:
             self.drain([step for step in steps if step.name not in self.outcomes])
         finally:

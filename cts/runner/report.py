@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The summary of cts/check. Every step that did not run to its end is named, or counted as failed."""
+"""The summary of cts/check. Every step that did not run to its end is reported."""
 
 import textwrap
 from dataclasses import replace
@@ -39,7 +39,7 @@ def print_wrapped(text: str) -> None:
 def print_summary(pool: Pool, steps: list[Step], is_strict: bool) -> tuple[int, int]:
     """Returns the numbers of passed and failed cases."""
     ran = [step for step in steps if step.name in pool.outcomes]
-    judged = {step.name: Outcome(failed=1) for step in steps}
+    judged = {step.name: Outcome() for step in steps}
     judged.update({step.name: judge(step, pool.outcomes[step.name], is_strict) for step in ran})
     # Again, because a truncated log keeps only its end.
     for step in [step for step in ran if not pool.succeeded(step)][:TAILS_SHOWN]:
@@ -62,5 +62,8 @@ def print_summary(pool: Pool, steps: list[Step], is_strict: bool) -> tuple[int, 
             print(f"FAIL {step.name}" + (" (unexpected skip)" if pool.succeeded(step) else ""))
     if len(ran) < len(steps):
         cause = "the run was stopped" if pool.is_stopping else "they need a step that failed"
-        print(f"FAIL {len(steps) - len(ran)} steps have no result: {cause}")
-    return sum(one.passed for one in judged.values()), sum(one.failed for one in judged.values())
+        print(f"FAIL the run is incomplete; {len(steps) - len(ran)} steps are not in the table: {cause}")
+        if pool.is_stopping:
+            print(f"To continue, repeat the command with --work {pool.work}")
+    failed = sum(one.failed for one in judged.values()) + (len(ran) < len(steps))
+    return sum(one.passed for one in judged.values()), failed

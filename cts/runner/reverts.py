@@ -3,7 +3,8 @@
 """Measure what the short run detects: revert random past fixes in lib/ and daemon/, one at a time.
 
 A fix is a commit "area: Fix ...". Another is drawn if its reversal no longer applies, or does not
-compile. Only tests that run the built programs count, and the first failure ends a round."""
+compile. Only tests that run the built programs count, and the first failure ends a round.
+Its log is in DIR/COMMIT/logs; read it to rule out an unrelated failure."""
 
 import argparse
 import contextlib

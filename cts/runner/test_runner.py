@@ -20,7 +20,7 @@ from pool import Pool, Step  # noqa: E402
 from report import print_summary  # noqa: E402
 
 CASES = """
-import suite, unittest
+import signal, suite, unittest
 class Good(unittest.TestCase):
     def test_one(self): pass
 class Skipped(unittest.TestCase):
@@ -28,6 +28,10 @@ class Skipped(unittest.TestCase):
 class Fixture(Good):
     @classmethod
     def setUpClass(cls): raise OSError()
+class Terminated(unittest.TestCase):
+    def test_one(self):
+        self.addCleanup(print, "cleaned up")
+        signal.raise_signal(signal.SIGTERM)
 suite.main()
 """
 
@@ -67,7 +71,7 @@ class Summary(InDirectory):
         self.assertEqual(self.counts(self.cases("Fixture", "Good")), (1, 1))
 
     def test_cases_of_another_step_are_omitted(self):
-        self.assertEqual(self.counts(self.cases(done="Fixture Skipped.test_one"), is_strict=True), (1, 0))
+        self.assertEqual(self.counts(self.cases(done="Fixture Skipped.test_one Terminated"), is_strict=True), (1, 0))
 
     def test_status_and_output_must_both_report_success(self):
         for script in ("echo 3 passed, 1 failed", "echo 3 passed, 0 failed; exit 1", "kill -9 $$",
@@ -84,6 +88,14 @@ class Summary(InDirectory):
         self.assertEqual(self.counts(build, self.shell("touch ran", build)), (0, 2))
         self.assertFalse((self.work / "ran").exists())
         self.assertEqual(self.counts(self.shell("exit 3"), self.shell("sleep 9999"), stops_at_failure=True), (0, 2))
+
+    def test_a_second_run_repeats_a_skipped_step(self):
+        step = self.shell("test -e ran || { touch ran; exit 77; }")
+        self.assertEqual([self.counts(step), self.counts(step)], [(0, 0), (1, 0)])
+
+    def test_a_terminated_program_cleans_up_and_stops(self):
+        self.assertEqual(self.counts(self.cases("Terminated", "Good")), (0, 1))
+        self.assertIn("cleaned up", self.output)
 
     def test_a_second_run_does_not_hide_a_failure(self):
         step = self.shell("test -e ran || { touch ran; false; }")
