@@ -17,16 +17,39 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { ARENA_SIZE_MAX = 512 << 20, TOLD_MAX = 16 };
 
-/* Every action waits for earlier ones only: there is no loop. */
+/* Every action becomes ready: there is no loop. */
+static void
+order_check(struct mu_arena *arena, const struct mu_plan *plan)
+{
+    bool *is_done = mu_arena_new(arena, bool, plan->actions_count);
+    uint32_t done_count = 0;
+
+    while (done_count < plan->actions_count) {
+        uint32_t before = done_count;
+
+        for (uint32_t i = 0; i < plan->actions_count; i++) {
+            const struct mu_action *action = &plan->actions[i];
+            bool is_ready = !is_done[i];
+
+            for (uint32_t j = 0; is_ready && j < action->after_count; j++) {
+                mu_assert(action->after[j] < plan->actions_count);
+                is_ready = is_done[action->after[j]];
+            }
+            if (is_ready) {
+                is_done[i] = true;
+                done_count++;
+            }
+        }
+        mu_assert(done_count > before);
+    }
+}
+
 static void
 plan_check(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
 {
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        for (uint32_t j = 0; j < action->after_count; j++) {
-            mu_assert(action->after[j] < i);
-        }
         mu_assert(action->node == MU_PLAN_NONE ||
                   action->node < snapshot->status->nodes_count);
         mu_assert(action->primitive == MU_PLAN_NONE ||
@@ -81,6 +104,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             &arena, snapshot, MU_SCHED_SCORES);
         json_t *json;
 
+        order_check(&arena, plan);
         plan_check(snapshot, plan);
         why_try(&arena, snapshot, plan);
         json = mu_muster_simulate_json(snapshot, plan);

@@ -1,0 +1,8 @@
+<cib validate-with='pacemaker-3.9' have-quorum='1' dc-uuid='' execution-date='1700000000'><configuration><nodes><node id='a' uname='a' type='member'><instance_attributes id='a-conf'></instance_attributes><utilization id='a-room'></utilization></node><node id='b' uname='b' type='member'><instance_attributes id='b-conf'></instance_attributes><utilization id='b-room'></utilization></node></nodes><crm_config><cluster_property_set id="o"><nvpair id="o-stonith-enabled" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<resources>
+<clone id="webs"><meta_attributes id="w"><nvpair id="w-1" name="globally-unique" value="true"/></meta_attributes><group id="g"><primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></group></clone>
+</resources>
+<constraints>
+<rsc_location id="l1" rsc="webs" node="a" score="-INFINITY"/>
+</constraints>
+</configuration><status><node_state id='a' uname='a' in_ccm='true' crmd='online' join='member' expected='member'><transient_attributes id='a'><instance_attributes id='t-a'></instance_attributes></transient_attributes><lrm id='a'><lrm_resources><lrm_resource id='web:0' class='ocf' provider='heartbeat' type='Dummy'><lrm_rsc_op id='web:0_start_0' operation_key='web:0_start_0' operation='start' call-id='1' rc-code='0' op-status='0' interval='0' last-rc-change='1700000000' transition-key='1:1:0:x' on_node='a' op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'/></lrm_resource></lrm_resources></lrm></node_state><node_state id='b' uname='b' in_ccm='true' crmd='online' join='member' expected='member'><transient_attributes id='b'><instance_attributes id='t-b'></instance_attributes></transient_attributes><lrm id='b'><lrm_resources></lrm_resources></lrm></node_state><tickets></tickets></status></cib>
