@@ -289,8 +289,9 @@ moves_note(const struct maker *maker, const struct row *before,
     const struct slot *passed =
         before->items; /* The last that kept its place. */
 
-    for (struct slot *slot = after->items; slot != after->items + after->count;
-         slot++) {
+    for (size_t i = 0; i < after->count; i++) {
+        struct slot *slot = &after->items[i];
+
         if (!slot->twin) {
             slot->is_skipped = true;
         } else if (maker->is_exact) {

@@ -103,7 +103,7 @@ static int
 bytes_check(struct mu_span xml, struct mu_errbuf *err)
 {
     const unsigned char *at = xml.data;
-    const unsigned char *end = xml.data + xml.size;
+    const unsigned char *end = xml.size > 0 ? at + xml.size : at;
 
     if (xml.size == 0) {
         mu_errbuf_set(err, "the document is empty");
