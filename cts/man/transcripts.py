@@ -125,7 +125,7 @@ class FileRunner:
             "PATH": f"{self.folder}/bin:/usr/sbin:/usr/bin:/sbin:/bin",
             "HOME": self.folder, "CIB_file": "cib.xml", "LC_ALL": "C.UTF-8",
             "OCF_ROOT": self.ocf_root, "TZ": "UTC", "COLUMNS": "78",
-            "XDG_RUNTIME_DIR": self.folder,
+            "XDG_RUNTIME_DIR": self.folder, "HA_RSCTMP": self.folder,
             "MUSTER_SOCKET": f"{self.folder}/none"}
         done = subprocess.run(["sh", "-c", command], cwd=self.folder,
                               env=environment, stdin=subprocess.DEVNULL,

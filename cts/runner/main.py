@@ -40,7 +40,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), metavar="N",
                         help="the number of processors to keep busy (default: %(default)s)")
     parser.add_argument("--work", type=Path, metavar="DIR",
-                        help="keep builds and logs in DIR, and reuse the results that are there")
+                        help="keep builds and logs in DIR, and reuse its results; the source must be unchanged")
     arguments = parser.parse_intermixed_args()
     if arguments.full and arguments.names:
         parser.error("--full runs all stages; omit it to run only the named ones")

@@ -73,6 +73,7 @@ class Plan:
             # The system's Python is first: a version manager's wrapper costs 0.15 s for each start.
             "PATH": f"/usr/lib/ccache:{work}/bin:{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin",
             "LC_ALL": "C.UTF-8",
+            "SHELL": "/bin/sh",
             # Explicit, because tests and debhelper have other home directories.
             "CCACHE_DIR": f"{cache}/ccache", "CCACHE_BASEDIR": str(work), "CCACHE_NOHASHDIR": "1",
             # dpkg maps its temporary directory to ".", so that name changes no object.
@@ -165,7 +166,9 @@ class Plan:
 
 
 def matches(step: Step, name: str) -> bool:
-    return name in (step.stage, step.title, Path(step.title).name, Path(step.title).stem)
+    if name in SHORT or name in FULL:
+        return name == step.stage
+    return name in (step.title, Path(step.title).name, Path(step.title).stem)
 
 
 def select(steps: list[Step], names: list[str]) -> list[Step]:

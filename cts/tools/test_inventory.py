@@ -180,6 +180,6 @@ printf '%s\\n' LoadState=loaded ActiveState=active FragmentPath={unit} Triggered
 
 if __name__ == "__main__":
     if not PARENT:
-        print("no directory outside of /tmp is writable")
+        print("no writable directory has a path without a component named tmp")
         sys.exit(SKIPPED)
     suite.main()

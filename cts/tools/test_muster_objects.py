@@ -181,8 +181,8 @@ echo '<resource-agent name="A"><parameters><parameter name="version{version}"/><
         self.write_agent(f"a/b/{agent}", 5, then=f'mv {self.write_agent("next", 6)} "$0"')
         check(5)
         check(6)
-        entry, = os.scandir(f"{self.folder}/.cache/muster/metadata")
-        os.truncate(entry, 70)
+        for entry in os.scandir(f"{self.folder}/.cache/muster/metadata"):
+            os.truncate(entry, 70)
         check(6)
 
     @unittest.skipUnless(os.path.exists("/usr/sbin/fence_scsi"),

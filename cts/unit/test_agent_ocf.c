@@ -208,7 +208,8 @@ END_TEST
 static int32_t
 run_real(const char *provider, const char *type, const char *op_name)
 {
-    static const struct mu_pair params[] = {{"fake", "x"}};
+    char state[256];
+    const struct mu_pair params[] = {{"state", state}};
     const struct mu_exec_request effect = {.exec_id = 1,
                                           .agent_class = MU_AGENT_OCF,
                                           .provider = provider,
@@ -219,6 +220,7 @@ run_real(const char *provider, const char *type, const char *op_name)
                                           .params = params,
                                           .params_count = 1};
 
+    snprintf(state, sizeof(state), "%s/state", stage.folder);
     run(&effect);
     ck_assert_int_eq(last_end, MU_OP_END_EXITED);
     return last_rc;
@@ -236,7 +238,8 @@ START_TEST(real_dummy_agent_starts_and_stops)
         snprintf(path, sizeof(path), "/usr/lib/ocf/resource.d/%s/Dummy",
                  providers[i]);
         if (access(path, X_OK) < 0) {
-            continue; /* Not installed here. */
+            fprintf(stderr, "skipped: %s is not installed\n", path);
+            continue;
         }
         ck_assert_int_eq(run_real(providers[i], "Dummy", "monitor"), 7);
         ck_assert_int_eq(run_real(providers[i], "Dummy", "start"), 0);
@@ -257,7 +260,8 @@ START_TEST(real_stateful_agent_calls_our_helpers)
     char line[256] = "";
 
     if (access("/usr/lib/ocf/resource.d/heartbeat/Stateful", X_OK) < 0) {
-        return; /* Not installed here. */
+        fputs("skipped: resource-agents is not installed\n", stderr);
+        return;
     }
     mu_stage_write(&stage, "crm_attribute",
                    "#!/bin/sh\necho crm_attribute \"$@\" >>${0%/*}/calls\n",
