@@ -50,8 +50,8 @@ THOUSAND_SEED = 6_999_001
 SIM = [*ranges_between(0, 500_000, M, 6 * M, 6_500_000, THOUSAND_SEED),
        *ranges_between(8 * M, 8_500_000, 9 * M),
        *ranges_between(10 * M, 500 * M, 600 * M, 700 * M, 800 * M, 900 * M, 1000 * M, 2000 * M)]
-SCHED = [range(191_001, 200_000), *ranges_between(100_000, 150_000, 190_000),
-         *ranges_between(200_000, 250_000, 300_000, 2000 * M)]
+COMPARABLE = [*ranges_between(100_000, 150_000, 190_000), *ranges_between(200_000, 250_000, 300_000, 2000 * M)]
+SCHED = [range(191_001, 200_000), *COMPARABLE]
 SPAN = "{first}-{last}"
 FUZZERS = sorted(path.stem[len("fuzz_"):] for path in TOP.glob("cts/fuzz/fuzz_*.c"))
 FUZZER = "{work}/source/fuzz/cts/fuzz/replay_{case} -timeout=20 -rss_limit_mb=4096"
@@ -88,7 +88,7 @@ KINDS = [
     Kind("properties-worst", "plans whose actions or nodes fail", 1, ["cts/sched/run_properties"],
          "{source}/cts/sched/properties.py --worst {seeds}", SCHED, SPAN, failure=r"^seed-(\d+)\.xml: "),
     Kind("differential", "the scheduler, compared with Pacemaker's", 2, ["tools/mu_simulate"],
-         '{source}/cts/sched/differential --workers "$(nproc)" {seeds}', SCHED, SPAN,
+         '{source}/cts/sched/differential --workers "$(nproc)" {seeds}', COMPARABLE, SPAN,
          failure=r"^(\d+): ", programs=["crm_simulate"]),
     Kind("reasons", "the explanations of every plan", 2, ["tools/muster/muster"],
          "{source}/cts/sched/reasons.py {seeds}", SCHED, SPAN, failure=r"^seed-(\d+)\.xml: "),
