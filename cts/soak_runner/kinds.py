@@ -54,7 +54,8 @@ COMPARABLE = [*ranges_between(100_000, 150_000, 190_000), *ranges_between(200_00
 SCHED = [range(191_001, 200_000), *COMPARABLE]
 SPAN = "{first}-{last}"
 FUZZERS = sorted(path.stem[len("fuzz_"):] for path in TOP.glob("cts/fuzz/fuzz_*.c"))
-FUZZER = "{work}/source/fuzz/cts/fuzz/replay_{case} -timeout=20 -rss_limit_mb=4096"
+# By default libFuzzer exits with 77 after a crash, which means "skipped" here.
+FUZZER = "{work}/source/fuzz/cts/fuzz/replay_{case} -timeout=20 -rss_limit_mb=4096 -error_exitcode=1"
 IN_LAB = "env MUSTER_TREE={work}/tree {source}/cts/"
 LAB = ["corosync", "ip", "nginx", "/usr/lib/ocf/resource.d/heartbeat/Dummy"]
 VM = [*LAB, "qemu-system-x86_64", "apt-get", "depmod", "mkfs.ext4", "systemd-nspawn"]
