@@ -73,7 +73,7 @@ class Plan:
             # The system's Python is first: a version manager's wrapper costs 0.15 s for each start.
             "PATH": f"/usr/lib/ccache:{work}/bin:{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin",
             "LC_ALL": "C.UTF-8",
-            "SHELL": "/bin/sh",
+            "SHELL": "/bin/bash",  # For tmux; unlike dash, it replaces itself with the command.
             # Explicit, because tests and debhelper have other home directories.
             "CCACHE_DIR": f"{cache}/ccache", "CCACHE_BASEDIR": str(work), "CCACHE_NOHASHDIR": "1",
             # dpkg maps its temporary directory to ".", so that name changes no object.
