@@ -231,7 +231,7 @@ class NodeInit:
         os.chmod("/run/lock", 0o1777)
         pattern = re.compile(
             r"^[dD]!?\s+(?:/var)?(/run/\S+)\s+(\d+)\s+root\s+root\b", re.M)
-        for folder in ("/usr/lib/tmpfiles.d", "/etc/tmpfiles.d"):
+        for folder in filter(os.path.isdir, ("/usr/lib/tmpfiles.d", "/etc/tmpfiles.d")):
             for entry in sorted(os.listdir(folder)):
                 for path, mode in pattern.findall(
                         read_text(f"{folder}/{entry}")):
