@@ -109,6 +109,10 @@ def check(arguments: argparse.Namespace, work: Path) -> bool:
     names = arguments.names or [*SHORT, *(FULL if arguments.full else ())]
     steps = run_steps(pool, Plan(work, arguments.jobs), names)
     passed, failed = print_summary(pool, steps, arguments.strict)
+    if not failed and not any(pool.outcomes[step.name].passed for step in steps
+                              if any(matches(step, name) for name in names)):
+        print("FAIL none of the named tests could run here")
+        failed = 1
     if not arguments.names and not arguments.full:
         print(f'"cts/check --full" adds: {", ".join(FULL)}')
     if failed:

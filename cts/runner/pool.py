@@ -156,11 +156,14 @@ class Pool:
             self.is_stopping |= self.stops_at_failure
 
     def run(self, steps: list[Step]) -> None:
+        known = len(self.outcomes)
         for step in steps:
             with contextlib.suppress(FileNotFoundError):
                 stored = json.loads(self.log(step).with_suffix(".json").read_text())
                 if stored["failed"] or not stored["skips"]:
                     self.outcomes[step.name] = Outcome(**stored)
+        if len(self.outcomes) > known:
+            self.say(f"        reusing the results of {len(self.outcomes) - known} steps in {self.work}")
         try:
             self.drain([step for step in steps if step.name not in self.outcomes])
         finally:
