@@ -7,7 +7,7 @@ usage: properties.py [--worst] [FIRST-LAST | FILE...], in the build folder
 
 With --worst: at what follows when an action fails, or its node is lost meanwhile.
 With --conformance alone: the conformance cases of tiers 1 and 2 and those of bundles, in
-both ways. Without arguments: the seeds 1-1000 and, for remote nodes, 190001-190100 of
+both ways. Without arguments: the seeds 1-1000 and, for remote nodes, 139588 and 190001-190100 of
 generate.py; for bundles, BUNDLE_SEEDS. The scenarios look at
 themselves (run_sched)."""
 
@@ -78,7 +78,7 @@ def main():
         print(__doc__, file=sys.stderr)
         return 2
     else:
-        rounds = [(program, words or ["1-1000", "190001-190100", *BUNDLE_SEEDS])]
+        rounds = [(program, words or ["1-1000", "139588-139588", "190001-190100", *BUNDLE_SEEDS])]
     known = exceptions()
     failed = set()
     looked = set()

@@ -351,6 +351,10 @@ connection_act(struct course *course, const struct mu_action *action)
     if (node && action->task == MU_TASK_START) {
         node->is_seen = true;
         node->is_fenced = false;
+        if (!is_live && !course->plan->nodes_before[index].is_online) {
+            /* The request belongs to the previous connection. */
+            mu_inject_set_attribute(course->arena, node, "shutdown", NULL);
+        }
         if (is_live && node->remote_state != MU_REMOTE_STATE_UNCLEAN) {
             node->remote_state = MU_REMOTE_STATE_ONLINE;
         }
