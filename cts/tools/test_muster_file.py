@@ -194,6 +194,9 @@ class FileTest(OnFile):
                     self.good("help", *words).splitlines()
                     if line.startswith("  ") and line[2] != "-"]
 
+        commands = json.loads(self.good("help", "--format", "json"))["commands"]
+        self.assertCountEqual(names(), {one["name"].split()[0] for one in commands})
+        self.assertEqual(names()[:3], ["status", "check", "history"])
         count = 0
         for name in names():
             text = self.good(name, "--help")

@@ -12,6 +12,7 @@
 enum {
     USAGE_OPTIONS_MAX = 4, /* More are abbreviated in the usage line. */
     LABEL_WIDTH = 20,
+    TASK_NAMES_MAX = 8,
 };
 
 /* Returns the declaration that has the short name and the placeholder. */
@@ -134,28 +135,74 @@ help_json(struct mu_tool *tool, const char *level, const struct mu_tool_command 
                      options_json(mu_arguments_common));
 }
 
+/* The top-level commands and the levels by task, everyday tasks first. */
+static const struct {
+    const char *title;
+    const char *names[TASK_NAMES_MAX];
+} tasks[] = {
+    {"See the state of the cluster", {"status", "check", "history", "why", "top"}},
+    {"Operate services and nodes", {"resource", "node", "maintenance", "cluster", "wait"}},
+    {"Change the configuration",
+     {"configure", "plan", "apply", "revisions", "diff", "rollback", "ra"}},
+    {"Run jobs and spread load", {"job", "schedule", "balance"}},
+    {"Test a failover in detail", {"audit", "simulate", "drill", "fence", "alert", "verify"}},
+    {"Investigate an incident", {"events", "timeline", "replay", "report"}},
+    {"Other commands",
+     {"metrics", "site", "cib", "cibstatus", "assist", "options", "api", "version"}},
+};
+
+static void
+print_row(const char *name, const char *summary)
+{
+    mu_output_format("  %-18s %s\n", name, summary);
+}
+
+static void
+print_top_row(struct mu_tool *tool, const char *name)
+{
+    for (size_t i = 0; i < mu_command_table_count; i++) {
+        if (strcmp(mu_command_table_items[i].name, name) == 0) {
+            print_row(name, mu_command_table_items[i].summary);
+        }
+    }
+    for (size_t i = 0; i < mu_command_table_levels_count; i++) {
+        if (strcmp(mu_command_table_levels[i].name, name) == 0) {
+            print_row(mu_text_make(&tool->arena, "%s ...", name),
+                      mu_command_table_levels[i].summary);
+        }
+    }
+}
+
+static void
+print_top(struct mu_tool *tool)
+{
+    for (size_t i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++) {
+        mu_output_format("%s:\n", tasks[i].title);
+        for (size_t k = 0; k < TASK_NAMES_MAX && tasks[i].names[k]; k++) {
+            print_top_row(tool, tasks[i].names[k]);
+        }
+        mu_output_format("\n");
+    }
+    mu_output_format("\"...\" marks a level; run \"%s help LEVEL\" for its commands.\n"
+                     "\nCommon options:\n%s"
+                     "\nWithout a command, an interactive shell is started.\n",
+                     tool->program, options_text(tool, mu_arguments_common));
+}
+
 static void
 print_level(struct mu_tool *tool, const char *level)
 {
     mu_output_format("usage: %s %s COMMAND ...\n\n", tool->program,
                      level ? level : "[OPTION...]");
-    for (size_t i = 0; i < mu_command_table_count; i++) {
+    if (!level) {
+        print_top(tool);
+    }
+    for (size_t i = 0; level && i < mu_command_table_count; i++) {
         const struct mu_tool_command *one = &mu_command_table_items[i];
 
-        if (level ? is_in_level(one, level) : !strchr(one->name, ' ')) {
-            mu_output_format("  %-18s %s\n", mu_command_find_word(one), one->summary);
+        if (is_in_level(one, level)) {
+            print_row(mu_command_find_word(one), one->summary);
         }
-    }
-    if (!level) {
-        mu_output_format("\nCommand levels (run \"%s help LEVEL\" for their commands):\n",
-                         tool->program);
-        for (size_t i = 0; i < mu_command_table_levels_count; i++) {
-            mu_output_format("  %-18s %s\n", mu_command_table_levels[i].name,
-                             mu_command_table_levels[i].summary);
-        }
-        mu_output_format("\nCommon options:\n%s"
-                         "\nWithout a command, an interactive shell is started.\n",
-                         options_text(tool, mu_arguments_common));
     }
     mu_output_format("\nFor details, run \"%s help %s%sCOMMAND\" or see muster%s%s(8).\n"
                      "For concepts and terms, see muster(7).\n",
