@@ -181,7 +181,7 @@ START_TEST(a_start_leads_back_to_the_loss_of_a_node)
     ck_assert_str_eq(text_of(note, "chain"), "v8");
     start_ends(0);
     note = look(5165, true);
-    ck_assert_str_eq(text_of(note, "id"), "o88.end");
+    ck_assert_str_eq(text_of(note, "id"), "x0.end");
     ck_assert_str_eq(text_of(note, "cause"), "o88");
     ck_assert_str_eq(text_of(note, "chain"), "v8");
     ck_assert_int_eq(json_integer_value(json_object_get(note, "depth")), 6);
@@ -302,6 +302,37 @@ START_TEST(another_start_is_no_recovery)
     ck_assert_str_eq(text_of(timeline, "resource"), "web");
     ck_assert_int_eq(json_is_null(json_object_get(timeline, "first_start_after_ms")), _i);
     json_decref(timeline);
+}
+END_TEST
+
+/* Bit 0: the node saw the operation begin. Bit 1: the result is still in the history. */
+START_TEST(a_result_has_the_same_id_whenever_a_node_looks)
+{
+    static struct mu_state_duration measured = {
+        .task = MU_TASK_START, .node_id = 1, .call_id = 8};
+
+    start_begins(5120);
+    if (_i & 1) {
+        (void)look(5121, false);
+    }
+    start_ends(0);
+    histories[0].call_id = measured.call_id;
+    measured.name = histories[0].op.resource;
+    state.next_call_id = 9;
+    state.durations = &measured;
+    state.durations_count = 1;
+    node_history.count = _i & 2 ? 1 : 0;
+    (void)look(5165, true);
+
+    json_t *all = newest_of(history, 100);
+    const json_t *notes = json_object_get(all, "notes");
+    int count = 0;
+
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        count += strcmp(text_of(json_array_get(notes, i), "id"), "x8.end") == 0;
+    }
+    ck_assert_int_eq(count, 1);
+    json_decref(all);
 }
 END_TEST
 
@@ -647,6 +678,7 @@ main(void)
     tcase_add_checked_fixture(all, setup, teardown);
     tcase_add_test(all, a_start_leads_back_to_the_loss_of_a_node);
     tcase_add_test(all, a_timeline_tells_each_step_in_milliseconds);
+    tcase_add_loop_test(all, a_result_has_the_same_id_whenever_a_node_looks, 0, 4);
     tcase_add_test(all, a_start_between_two_looks_is_told);
     tcase_add_loop_test(all, another_start_is_no_recovery, 0, 2);
     tcase_add_test(all, only_a_failed_operation_quotes_its_agent);

@@ -700,11 +700,8 @@ note_result(struct pass *pass, const struct mu_state_history *one)
     const struct link *cause = begun        ? &begun->link
                                : *missed.id ? &missed
                                             : NULL;
-    /* Who looked in between has seen it begin, others have not: all call its end by
-     * the same name. What was forgotten at once has no number. */
-    struct link link = begun && one->call_id == 0
-                           ? link_make(cause, "o%" PRIu64 ".end", begun->op_id)
-                           : link_make(cause, "x%" PRId32 ".end", one->call_id);
+    /* Not every node has seen the operation begin, but all know its call ID. */
+    struct link link = link_make(cause, "x%" PRId32 ".end", one->call_id);
     json_t *operation;
     /* The output of an operation that succeeded is noise, such as an agent's warnings. */
     const char *exit_reason = is_good ? "" : one->exit_reason;
@@ -748,8 +745,8 @@ note_result(struct pass *pass, const struct mu_state_history *one)
          &link, text);
 }
 
-/* A success that was forgotten at once, such as the last stop of a resource
- * that is not configured any more. */
+/* A success that has left the history already, such as the stop of a quick restart, or the
+ * last stop of a deleted resource. */
 static void
 note_measured(struct pass *pass, const struct mu_state_duration *one)
 {
@@ -758,11 +755,14 @@ note_measured(struct pass *pass, const struct mu_state_duration *one)
         .op.resource = one->name,
         .op.name = mu_plan_task_name(one->task),
         .status = MU_OP_STATUS_DONE,
+        .call_id = one->call_id,
         .exec_ms = one->newest_ms,
         .exit_reason = "",
     };
 
-    if (one->task != MU_TASK_MONITOR && one->task != MU_TASK_NOTIFY) {
+    /* Notifications and reloads have no call ID of their own. */
+    if (one->task != MU_TASK_MONITOR && one->task != MU_TASK_NOTIFY &&
+        one->task != MU_TASK_RELOAD_AGENT) {
         note_result(pass, &row);
     }
 }
