@@ -48,6 +48,22 @@ START_TEST(memory_is_zeroed_again_after_reset)
 }
 END_TEST
 
+/* The sanitizer build also checks that no child leaks. */
+START_TEST(child_arena_is_reset_separately)
+{
+    struct mu_arena *child = mu_arena_new_child(&arena, 1 << 20);
+    const char *own;
+
+    ck_assert_str_eq(mu_arena_strdup(child, "first"), "first");
+    mu_arena_reset(&arena);
+    own = mu_arena_strdup(&arena, "own");
+    child = mu_arena_new_child(&arena, 1 << 20);
+    ck_assert_str_eq(mu_arena_strdup(child, "second"), "second");
+    mu_arena_reset(child);
+    ck_assert_str_eq(own, "own");
+}
+END_TEST
+
 /* Effects borrow from a state that is given up in the same step. */
 START_TEST(adopted_memory_outlives_its_arena)
 {
@@ -390,6 +406,7 @@ main(void)
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, memory_is_zeroed_again_after_reset);
+    tcase_add_test(tcase, child_arena_is_reset_separately);
     tcase_add_test(tcase, adopted_memory_outlives_its_arena);
     tcase_add_test(tcase, vec_keeps_its_elements_while_growing);
     tcase_add_test(tcase, vec_gives_zeroed_elements_also_after_shrinking);

@@ -17,6 +17,7 @@ struct mu_arena_block {
     struct mu_arena_block *next;
     size_t size;
     size_t used;
+    bool is_child; /* 'data' is a struct mu_arena. */
     alignas(max_align_t) unsigned char data[];
 };
 
@@ -122,6 +123,30 @@ mu_arena_adopt(struct mu_arena *arena, struct mu_arena *other)
     other->used = 0;
 }
 
+struct mu_arena *
+mu_arena_new_child(struct mu_arena *arena, size_t size_max)
+{
+    struct mu_arena_block *block = calloc(1, sizeof(*block) + sizeof(struct mu_arena));
+    struct mu_arena_block **link = arena->block ? &arena->block->next : &arena->block;
+
+    mu_assert(block);
+    /* Its size is 0, so nothing is allocated from it. */
+    block->is_child = true;
+    block->next = *link;
+    *link = block;
+    mu_arena_init((void *)block->data, size_max);
+    return (void *)block->data;
+}
+
+static void
+block_free(struct mu_arena_block *block)
+{
+    if (block->is_child) {
+        mu_arena_done((void *)block->data);
+    }
+    free(block);
+}
+
 void
 mu_arena_reset(struct mu_arena *arena)
 {
@@ -131,11 +156,11 @@ mu_arena_reset(struct mu_arena *arena)
     while (block) {
         struct mu_arena_block *next = block->next;
 
-        free(block);
+        block_free(block);
         block = next;
     }
-    if (keep && keep->size > BLOCK_SIZE_BIG) {
-        free(keep);
+    if (keep && (keep->size > BLOCK_SIZE_BIG || keep->is_child)) {
+        block_free(keep);
         keep = NULL;
     }
     if (keep) {
@@ -155,7 +180,7 @@ mu_arena_done(struct mu_arena *arena)
     while (block) {
         struct mu_arena_block *next = block->next;
 
-        free(block);
+        block_free(block);
         block = next;
     }
     arena->block = NULL;

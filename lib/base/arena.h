@@ -42,6 +42,10 @@ char *mu_arena_strndup(struct mu_arena *arena, const char *text, size_t length);
  * 'other' is empty afterwards. */
 void mu_arena_adopt(struct mu_arena *arena, struct mu_arena *other);
 
+/* Returns an empty arena that can be reset separately, and that is released with the
+ * content of 'arena'. */
+struct mu_arena *mu_arena_new_child(struct mu_arena *arena, size_t size_max);
+
 /* Forgets all content. The newest block is kept for use again if it is of the
  * usual size. */
 void mu_arena_reset(struct mu_arena *arena);

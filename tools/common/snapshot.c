@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
-#include "base/panic.h"
 #include "tools/common/snapshot.h"
 
 #include <errno.h>
@@ -183,29 +182,11 @@ mu_snapshot_plan_change(struct mu_tool *tool, struct mu_snapshot *snapshot,
     return mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
 }
 
-/* Returns the two arenas of a state, which lives until the process exits. The
- * list keeps them reachable after the tool's own arena is freed. */
-static struct mu_arena *
-arenas_new(void)
-{
-    static struct state_memory {
-        struct state_memory *next;
-        struct mu_arena arenas[2];
-    } *all;
-    struct state_memory *memory = calloc(1, sizeof(*memory));
-
-    mu_assert(memory);
-    memory->next = all;
-    all = memory;
-    return memory->arenas;
-}
-
 /* Returns 0 or a negative errno: as mu_state_dump_decode(), or of the connection. */
 static int
 picture_read(struct mu_tool *tool, int64_t timeout_ms,
              struct mu_state **ret_state, uint32_t *ret_coordinator)
 {
-    struct mu_arena *arenas;
     struct mu_state *state = mu_arena_new(&tool->arena, struct mu_state, 1);
     struct mu_connection *ipc;
     struct mu_errbuf err = {0};
@@ -221,16 +202,10 @@ picture_read(struct mu_tool *tool, int64_t timeout_ms,
     if (r < 0) {
         return r;
     }
-    arenas = arenas_new();
-    mu_arena_init(&arenas[0], STATE_SIZE_MAX);
-    mu_arena_init(&arenas[1], STATE_SIZE_MAX);
-    mu_state_init(state, &arenas[0], &arenas[1]);
+    mu_state_init(state, mu_arena_new_child(&tool->arena, STATE_SIZE_MAX),
+                  mu_arena_new_child(&tool->arena, STATE_SIZE_MAX));
     r = mu_state_dump_decode((struct mu_span){(const unsigned char *)reply.data, reply.size},
                              PACKAGE_VERSION, state, ret_coordinator);
-    if (r < 0) {
-        mu_arena_done(&arenas[0]); /* Else until the process ends. */
-        mu_arena_done(&arenas[1]);
-    }
     free(reply.data);
     *ret_state = state;
     return r;
