@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The logs of all nodes in "muster report". test_upgrade.py covers a node of release 0.2."""
+"""The logs of all nodes in "muster report"."""
 
 import json
 import os

@@ -20,7 +20,7 @@ sys.path.insert(0, HERE)
 import test_database  # noqa: E402
 from lab import COMMAND_S, SKIPPED, Lab, run_tests  # noqa: E402
 
-OLD_COMMIT = "c74d3021c38e3dc021b384a729beffe1a8fff50c"  # Release 0.2.
+OLD_COMMIT = "4d33d73270131a4f16a47dab5e5d54f7628d444c"  # Release 0.3.
 OLD_TREE = os.environ.get("MUSTER_OLD_TREE")
 GIT = ["git", "-c", "safe.directory=*", "-C", f"{HERE}/../.."]
 # The programs that run during the test: their installed paths, and the old make targets.
@@ -131,7 +131,7 @@ class RollingUpgrade(test_database.DatabaseTest):
                       f"{node} monitors its database again")
 
     def check_downgrade(self):
-        """The old release joins a cluster whose jobs have options that it cannot read."""
+        """The old release joins a cluster and takes over its jobs."""
         indexed = self.good("job", "submit", "--hold", "--array", "0-1", "--", "true").strip()
         plain = self.good("job", "submit", "--hold", "--begin-by", "1d", "--", "true").strip()
         self.good("cluster", "update", "--at", "1d", "--", "true")
@@ -140,9 +140,9 @@ class RollingUpgrade(test_database.DatabaseTest):
                 self.lab.shell(node, f"rm {path} &&"
                                f" cp {self.folder}/{os.path.basename(path)} {path}")
             self.restart(node)
-            self.assertEqual(self.tool("job", "wait", indexed, node=node).returncode, 125)
-        self.good("job", "release", plain)
-        self.good("job", "wait", plain)
+        for job in indexed, plain:
+            self.good("job", "release", job)
+            self.good("job", "wait", job)
 
     def test_no_service_is_touched_and_each_job_runs_once(self):
         client = self.begin_client()
@@ -157,13 +157,6 @@ class RollingUpgrade(test_database.DatabaseTest):
         first, last = (node for node in self.lab.nodes if node != primary)
         for node, other in (first, last), (primary, last), (last, first):
             self.upgrade(node)
-            if node == first:
-                self.assertIn("runs Muster 0.2",
-                              self.tool("cluster", "update", "--", "true", node=node).stderr)
-                self.assertIn(f'node "{last}" are missing: the node runs a release before 0.3',
-                              self.done("report", "-o", "/tmp/r.tar.gz", node=node).stderr)
-            if node != last:
-                self.assertIn("upgrade all nodes", self.tool("drill", node=node).stderr)
             self.assertEqual(self.wait_for_writes(f"after the upgrade of {node}"), primary)
             jobs[f"after-{node}"] = self.start_job(f"after-{node}", other, node)
             self.good("configure", "property", f"cluster-recheck-interval={len(jobs)}min",

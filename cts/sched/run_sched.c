@@ -11,7 +11,6 @@
  *                             a remote or guest node, with more for its
  *                             node_state; its name begins with "far"
  *                paused                       so is the fencing of remote nodes
- *                old                          a member cannot run remote nodes
  *                attr NODE NAME VALUE         transient
  *                conf NODE NAME VALUE         configured
  *                room NODE NAME VALUE         capacity
@@ -126,7 +125,6 @@ struct scenario {
     char coordinator[64];
     bool is_probed;
     bool is_paused;
-    bool is_old;
     bool has_no_quorum;
 };
 
@@ -376,10 +374,6 @@ status_line(struct scenario *scenario, char **words, int count)
     }
     if (strcmp(words[0], "paused") == 0) {
         scenario->is_paused = true;
-        return true;
-    }
-    if (strcmp(words[0], "old") == 0) {
-        scenario->is_old = true;
         return true;
     }
     if (strcmp(words[0], "probed") == 0) {
@@ -673,7 +667,6 @@ snapshot_add(struct scenario *scenario, struct mu_snapshot *snapshot)
     status->nodes = mu_arena_copy(&scenario->arena, status->nodes,
                                   status->nodes_count * sizeof(*status->nodes));
     status->is_remote_fencing_paused = scenario->is_paused;
-    status->is_without_remote = scenario->is_old;
     status->flights = mu_arena_new(&scenario->arena, struct mu_status_flight,
                                    (size_t)scenario->flights_count + 1);
     for (uint32_t i = 0; i < status->nodes_count; i++) {

@@ -59,7 +59,8 @@ MUTANTS = [
         Edit("lib/node/view.c", "!is_expected && !is_of_others(core, &view)", "!is_expected"),
         Edit("cts/sim/check_rings.c", "cold->victim != 0", "false")], MIXED_SEED),
     Mutant("unpromised-outranks", "S3: .* was acknowledged", [
-        Edit("lib/node/gather.c", "core->nodelist_count == 2 && level", "false && level")],
+        Edit("lib/node/gather.c", "return core->nodelist_count == 2;",
+             "return core->nodelist_count == 0;")],
         PAIR_SEED),
     Mutant("notified-for-ever", "L1: |I6: ", [
         Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),

@@ -66,7 +66,7 @@ struct mu_sim_job_run {
 struct mu_sim_jobs {
     struct mu_prng prng;
     bool is_on;
-    bool has_options; /* Users ask for what needs MU_FEATURE_JOB_OPTIONS. */
+    bool has_options; /* Users ask for the options of job/job.h. */
     bool has_loads;   /* Nodes report their load, and run arrays of short tasks. */
     bool has_clock_jumped;
     struct mu_sim_job asked[MU_SIM_JOBS_MAX];

@@ -208,10 +208,6 @@ upgrades_init(struct mu_sim *sim)
 
     mu_prng_init(&prng, sim->options.seed);
     level = (uint32_t)mu_sim_world_draw(&prng, MU_FEATURE_LEVEL_MIN, MU_FEATURE_LEVEL - 1);
-    /* Regression seeds depend on the oldest release, which has no remote nodes. */
-    if (sim->remotes.machines && sim->options.seed % 32 == 0) {
-        level = MU_FEATURE_LEVEL_MIN;
-    }
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         sim->nodes[node].feature_level = level;
         mu_sim_world_after(&sim->world,

@@ -29,3 +29,8 @@ if [ -n "$found" ]; then
     echo "a feature level is compared with a number; name the gate in lib/replica/feature.h" >&2
     exit 1
 fi
+if grep -rn --include='*.[ch]' --exclude-dir=replica MU_FEATURE_RULES_0_3 agents daemon lib tools >&2
+then
+    echo "this gate is open in every live cluster; only the replay in lib/replica needs it" >&2
+    exit 1
+fi

@@ -527,14 +527,6 @@ START_TEST(a_cluster_that_stops_reports_a_failure_and_no_lost_quorum)
 }
 END_TEST
 
-START_TEST(a_member_of_release_0_2_is_no_sender)
-{
-    incident_setup(OTHER, "enabled", "true");
-    incident_members[OTHER - 1].feature_level = MU_FEATURE_INCIDENTS - 1;
-    ck_assert_uint_eq(after(100, &down_stand), 1);
-}
-END_TEST
-
 START_TEST(a_lesser_fault_outlasts_its_incident)
 {
     incident_setup(OURS, "enabled", "true");
@@ -771,7 +763,6 @@ main(void)
     tcase_add_test(tcase, a_successor_ends_the_incident_of_a_lost_sender);
     tcase_add_test(tcase, a_sender_that_leaves_hands_its_incidents_over);
     tcase_add_test(tcase, a_cluster_that_stops_reports_a_failure_and_no_lost_quorum);
-    tcase_add_test(tcase, a_member_of_release_0_2_is_no_sender);
     tcase_add_test(tcase, a_lesser_fault_outlasts_its_incident);
     tcase_add_test(tcase, repeated_failures_are_one_incident);
     tcase_add_test(tcase, maintenance_neither_begins_nor_ends_an_incident);

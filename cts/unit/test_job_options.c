@@ -80,7 +80,7 @@ admit(char *text, struct mu_job_entry *ret_entry)
     request = json_loads(text, 0, NULL);
     ck_assert_msg(request, "%.200s", text);
     r = mu_job_request_read(request, &client, &arena, ret_entry, &err);
-    r = r < 0 ? r : mu_job_request_admit(&state, &client, &arena, ret_entry, &err);
+    r = r < 0 ? r : mu_job_request_admit(&state, &client, ret_entry, &err);
     refusal = mu_arena_strdup(&arena, err.text);
     json_decref(request);
     return r;
@@ -434,23 +434,6 @@ START_TEST(mistakes_are_refused)
 }
 END_TEST
 
-START_TEST(older_level_refuses_options)
-{
-    static const char *const options[] = {
-        "'first_index':0", "'after_any':[1]", "'retries':1,'retry_delay_ms':1", "'script':':'",
-        "'series':'s','manual':true", "'output':'%j','output_pattern':true"};
-
-    member.feature_level = MU_FEATURE_LEVEL_MIN;
-    ck_assert_int_eq(submit("'series':'s','next_due_ms':9,'calendar':'c','needs':{'cpu':1}"), 1);
-    ck_assert(!job_of(1)->has_options);
-    ck_assert_int_eq(state.jobs.series[0].next_due_ms, 0);
-    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
-        ck_assert_int_eq(submit(options[i]), -EOPNOTSUPP);
-    }
-    ck_assert_int_eq(control("cancel", 1, "1"), -EOPNOTSUPP);
-}
-END_TEST
-
 START_TEST(downgrade_starts_nothing_differently)
 {
     int64_t indexed = submit("'parts':3,'first_index':0,'retries':2");
@@ -671,7 +654,6 @@ main(void)
     tcase_add_test(tcase, due_time_is_not_served_again_after_a_clock_error);
     tcase_add_test(tcase, bytes_arrive_unchanged);
     tcase_add_loop_test(tcase, mistakes_are_refused, 0, sizeof(mistakes) / sizeof(mistakes[0]));
-    tcase_add_test(tcase, older_level_refuses_options);
     tcase_add_test(tcase, downgrade_starts_nothing_differently);
     tcase_add_loop_test(tcase, table_stays_sound, 0, 8);
     tcase_add_test(tcase, selection_of_every_second_task_is_allocated_once);

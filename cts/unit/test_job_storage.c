@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What batches of job entries cost a disk, counted in a simulated cluster: the whole job table
- * is written rarely, even by a node that the majority leaves behind, but always after a
- * downgrade has changed it. */
+ * is written rarely, even by a node that the majority leaves behind. */
 
 #include <check.h>
 #include <stdlib.h>
@@ -9,7 +8,6 @@
 
 #include "base/panic.h"
 #include "cts/sim/sim.h"
-#include "replica/feature.h"
 #include "replica/state.h"
 
 #define SECOND_US ((int64_t)1000000)
@@ -17,7 +15,6 @@
 enum {
     NODES_COUNT = 3,
     SLOW = 1, /* Of equal disks, a cold start loads this node's. */
-    OLD = 3,  /* Joins with release 0.2. */
     JOBS_COUNT = 60,
     BATCHES_PER_TABLE = 32,
 };
@@ -127,62 +124,6 @@ START_TEST(cold_start_finds_the_batches_that_were_stored_late)
 }
 END_TEST
 
-/* Submits a job with options, and lets a node of release 0.2 join and leave. */
-static void
-downgrade(uint32_t index_step)
-{
-    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
-                                       .job = {.name = "options",
-                                               .user = "root",
-                                               .series = "",
-                                               .parts = 3,
-                                               .is_held = true,
-                                               .has_options = true,
-                                               .index_step = index_step}};
-
-    (void)mu_sim_job_ask(sim, 2, &entry);
-    run_for(SECOND_US);
-    ck_assert(table_of(SLOW)->jobs[0].has_options);
-    sim->nodes[OLD].feature_level = MU_FEATURE_LEVEL_MIN;
-    mu_sim_node_kill(sim, OLD);
-    run_for(30 * SECOND_US);
-    ck_assert(!table_of(SLOW)->jobs[0].has_options);
-    mu_sim_node_power_off(sim, OLD);
-    run_for(30 * SECOND_US);
-}
-
-static void
-cold_start_check(void)
-{
-    struct mu_digest before = mu_job_table_digest(table_of(SLOW), &sim->world.arena);
-
-    mu_sim_node_power_off(sim, 1);
-    mu_sim_node_power_off(sim, 2);
-    run_for(10 * SECOND_US);
-    mu_sim_node_power_on(sim, 1);
-    mu_sim_node_power_on(sim, 2);
-    run_for(60 * SECOND_US);
-    ck_assert(mu_digest_is_equal(before, mu_job_table_digest(table_of(SLOW), &sim->world.arena)));
-}
-
-START_TEST(job_that_a_downgrade_has_cancelled_stays_cancelled)
-{
-    downgrade(2);
-    ck_assert_int_eq(mu_job_outcome(&table_of(SLOW)->jobs[0]), MU_JOB_OUTCOME_CANCELLED);
-    cold_start_check();
-}
-END_TEST
-
-START_TEST(restarted_daemon_adds_no_step_to_the_table_before_a_downgrade)
-{
-    downgrade(0);
-    mu_sim_node_kill(sim, SLOW);
-    run_for(30 * SECOND_US);
-    submit(1, SECOND_US);
-    cold_start_check();
-}
-END_TEST
-
 START_TEST(series_with_only_manual_runs_is_forgotten)
 {
     const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
@@ -235,8 +176,6 @@ main(void)
     tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, no_node_writes_the_table_for_a_batch);
     tcase_add_test(tcase, cold_start_finds_the_batches_that_were_stored_late);
-    tcase_add_test(tcase, job_that_a_downgrade_has_cancelled_stays_cancelled);
-    tcase_add_test(tcase, restarted_daemon_adds_no_step_to_the_table_before_a_downgrade);
     tcase_add_test(tcase, series_with_only_manual_runs_is_forgotten);
     tcase_add_test(tcase, result_that_is_stored_late_keeps_its_time);
     suite_add_tcase(suite, tcase);

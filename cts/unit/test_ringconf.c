@@ -217,8 +217,6 @@ START_TEST(an_edit_raises_the_version_and_can_be_undone)
                      unnamed("  quorum_votes: 3\n", true, ""));
     struct mu_ringconf conf;
 
-    ck_assert(!mu_ringconf_is_plain(&arena, text));
-    ck_assert(mu_ringconf_is_plain(&arena, fresh()));
     mu_ringconf_read(&arena, text, &conf);
     text = added(removed(text, "a"), &conf.nodes[0]);
     ck_assert_ptr_nonnull(strstr(text, "\tconfig_version: 11\n"));

@@ -806,7 +806,7 @@ START_TEST(a_node_that_refuses_an_old_cluster_gives_the_upgrade_path)
     sight.awaited = "node2";
     sight.unsupported = "node3";
     ck_assert_ptr_nonnull(strstr(problem_field("cluster", "text"), "on node3 is older"));
-    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "to 0.2 first"));
+    ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "to 0.3 first"));
     ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "maintenance mode"));
 }
 END_TEST

@@ -110,7 +110,7 @@ setup(void)
         const char *name = mu_text_make(arena, "n%u", i);
 
         mu_state_add_node(&state, i, name)->state = MU_NODE_STATE_ACTIVE;
-        members[i - 1] = (struct mu_state_member){.node_id = i, .feature_level = MU_FEATURE_REMOTE};
+        members[i - 1] = (struct mu_state_member){.node_id = i, .feature_level = MU_FEATURE_LEVEL};
         record(name, "agent", "start", 0);
     }
     state.members = members;

@@ -67,8 +67,6 @@ close_store(void)
     store = NULL;
 }
 
-static bool may_append;
-
 static void
 persist(uint64_t id, enum mu_persist_type type, const char *revision,
         const char *text)
@@ -77,7 +75,6 @@ persist(uint64_t id, enum mu_persist_type type, const char *revision,
         .persist_id = id,
         .type = type,
         .revision = revision,
-        .may_append = may_append && type == MU_PERSIST_STEP,
         .bytes = {(const unsigned char *)text, strlen(text)}};
 
     mu_store_persist(store, &effect);
@@ -120,7 +117,6 @@ shell(const char *format, ...)
 static void
 setup(void)
 {
-    may_append = false;
     mu_stage_open(&stage, "test_store");
     snprintf(folder, sizeof(folder), "%s/muster", stage.folder);
     open_store();
@@ -185,7 +181,6 @@ END_TEST
 /* A step is of use only behind what it changes. */
 START_TEST(steps_come_back_behind_the_newest_revision)
 {
-    may_append = _i;
     persist(1, MU_PERSIST_CONFIG, "2-1", "old");
     persist(2, MU_PERSIST_STEP, "2-2", "in the next one");
     persist(3, MU_PERSIST_CONFIG, "2-3", "new");
@@ -210,15 +205,29 @@ START_TEST(steps_come_back_behind_the_newest_revision)
 }
 END_TEST
 
+/* Release 0.2 stored each step in a file of its own. */
+static void
+write_step_file(const char *revision, const char *text)
+{
+    const struct mu_span record = {(const unsigned char *)text, strlen(text)};
+    char path[128];
+    int directory;
+
+    snprintf(path, sizeof(path), "%s/steps", folder);
+    directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    ck_assert_int_eq(mu_store_record_write(directory, revision, record, 0), 0);
+    close(directory);
+}
+
 START_TEST(steps_behind_a_damaged_one_are_set_aside)
 {
     persist(1, MU_PERSIST_EPOCH, NULL, "promise");
     persist(2, MU_PERSIST_CONFIG, "1-1", "sound");
-    persist(3, MU_PERSIST_STEP, "1-2", "sound");
-    persist(4, MU_PERSIST_STEP, "1-3", "rotten");
-    persist(5, MU_PERSIST_STEP, "1-4", "sound, and of no use");
-    wait_for(5);
+    wait_for(2);
     close_store();
+    write_step_file("1-2", "sound");
+    write_step_file("1-3", "rotten");
+    write_step_file("1-4", "sound, and of no use");
     scribble("steps/1-3", 70, "X", 1);
     open_store();
     ck_assert(content.is_damaged);
@@ -232,7 +241,6 @@ enum { BLOCK = 4096, STEP_AT = 112 }; /* The layout of a journal. */
 static void
 journal_write(void)
 {
-    may_append = true;
     persist(1, MU_PERSIST_CONFIG, "1-1", "base");
     persist(2, MU_PERSIST_STEP, "1-2", "a");
     persist(3, MU_PERSIST_STEP, "1-3", "b");
@@ -256,13 +264,13 @@ expect_steps(const char *letters, bool is_damaged)
 START_TEST(steps_share_a_file_and_follow_those_of_release_0_2)
 {
     journal_write();
-    may_append = false;
-    persist(5, MU_PERSIST_STEP, "2-5", "d");
-    may_append = true;
-    persist(6, MU_PERSIST_STEP, "3-6", "e");
-    persist(7, MU_PERSIST_EPOCH, NULL, "promise");
-    persist(8, MU_PERSIST_STEP, "4-7", "f");
-    wait_for(8);
+    close_store();
+    write_step_file("2-5", "d");
+    open_store();
+    persist(1, MU_PERSIST_STEP, "3-6", "e");
+    persist(2, MU_PERSIST_EPOCH, NULL, "promise");
+    persist(3, MU_PERSIST_STEP, "4-7", "f");
+    wait_for(3);
     ck_assert(shell("test \"$(echo $(ls %s/steps))\" = '1-2 2-5 3-6'", folder));
     expect_steps("abcdef", false);
 }
@@ -568,7 +576,7 @@ main(void)
     tcase_add_test(tcase, new_folder_is_empty_and_private);
     tcase_add_test(tcase, what_was_acknowledged_comes_back);
     tcase_add_test(tcase, dropped_revision_is_forgotten);
-    tcase_add_loop_test(tcase, steps_come_back_behind_the_newest_revision, 0, 2);
+    tcase_add_test(tcase, steps_come_back_behind_the_newest_revision);
     tcase_add_test(tcase, steps_share_a_file_and_follow_those_of_release_0_2);
     tcase_add_loop_test(tcase, torn_end_of_a_journal_is_no_damage, 0, 3);
     tcase_add_loop_test(tcase, corrupt_step_of_a_journal_is_noticed, 0, 3);

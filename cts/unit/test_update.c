@@ -305,15 +305,14 @@ START_TEST(test_a_missed_start_time_pauses)
 }
 END_TEST
 
-START_TEST(test_a_member_of_the_previous_release_ends_and_prevents_updates)
+START_TEST(test_a_member_of_release_0_2_ends_a_recorded_update)
 {
     struct mu_job_entry entry = start("");
 
-    state.members[1].feature_level = MU_FEATURE_LEVEL_MIN;
+    state.members[1].feature_level = MU_FEATURE_RULES_0_3 - 1;
     mu_apply_jobs_downgrade(&(struct mu_apply){.state = &state, .scratch = &scratch});
     ck_assert_str_eq(summary(), "none 1");
     ck_assert_int_eq(commit(entry), -EAGAIN);
-    ck_assert_int_eq(entry_read("", &entry), -EOPNOTSUPP);
 }
 END_TEST
 
@@ -325,7 +324,7 @@ START_TEST(test_the_previous_release_gets_no_waiting_update_entry)
     ck_assert_int_eq(entry_read("", &entry), 0);
     mu_apply_jobs(&apply, &(struct mu_body_jobs){&entry, 1});
     ck_assert(mu_job_scene_has_entry(&state, MU_JOB_ENTRY_UPDATE, 0));
-    state.members[1].feature_level = MU_FEATURE_LEVEL_MIN;
+    state.members[1].feature_level = MU_FEATURE_RULES_0_3 - 1;
     mu_apply_jobs_downgrade(&apply);
     ck_assert(!mu_job_scene_has_entry(&state, MU_JOB_ENTRY_UPDATE, 0));
 }
@@ -490,7 +489,7 @@ main(void)
     tcase_add_test(tests, test_no_node_goes_that_quorum_needs);
     tcase_add_test(tests, test_a_command_without_a_result_is_not_repeated);
     tcase_add_test(tests, test_a_missed_start_time_pauses);
-    tcase_add_test(tests, test_a_member_of_the_previous_release_ends_and_prevents_updates);
+    tcase_add_test(tests, test_a_member_of_release_0_2_ends_a_recorded_update);
     tcase_add_test(tests, test_the_previous_release_gets_no_waiting_update_entry);
     tcase_add_test(tests, test_a_node_that_may_not_reboot_returns_to_service);
     tcase_add_test(tests, test_a_node_whose_command_has_failed_is_neither_released_nor_rebooted);

@@ -259,7 +259,7 @@ START_TEST(the_limit_on_nodes_applies_once_all_members_have_it)
     ck_assert(!commit_nodes(MU_NODES_COUNT_MAX + 1));
 
     /* Release 0.2 accepts any number, and all replicas must decide alike. */
-    state.members[2].feature_level = MU_FEATURE_LEVEL_MIN;
+    state.members[2].feature_level = MU_FEATURE_RULES_0_3 - 1;
     ck_assert(commit_nodes(MU_NODES_COUNT_MAX + 2));
 
     /* After the upgrade that configuration can change, but not grow. */
@@ -365,7 +365,7 @@ END_TEST
 START_TEST(a_mixed_cluster_accepts_a_result_from_any_member)
 {
     start_cluster();
-    state.members[2].feature_level = MU_FEATURE_EXECUTOR - 1;
+    state.members[2].feature_level = MU_FEATURE_RULES_0_3 - 1;
     begin_start(50, 2);
     report(1, 50);
     ck_assert_uint_eq(count_entries(2), 1);

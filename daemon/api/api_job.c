@@ -172,7 +172,7 @@ remote_submit(struct mu_api *api, const struct mu_api_call *call)
     struct mu_job_entry entry;
     int rc = mu_schedule_remote_read(&reader, state, call->credentials, call->request, &entry);
 
-    rc = rc < 0 ? rc : mu_job_request_admit(state, &root, &api->scratch, &entry, &err);
+    rc = rc < 0 ? rc : mu_job_request_admit(state, &root, &entry, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else {
@@ -202,8 +202,7 @@ mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
     }
     rc = mu_job_request_read(call->request, call->credentials, &api->scratch, &entry, &err);
     if (rc == 0) {
-        rc = mu_job_request_admit(mu_api_state(api), call->credentials, &api->scratch, &entry,
-                                  &err);
+        rc = mu_job_request_admit(mu_api_state(api), call->credentials, &entry, &err);
     }
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);

@@ -7,7 +7,6 @@
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_job_find.h"
 #include "daemon/job/job_chunk.h"
-#include "replica/feature.h"
 #include "sys/clock.h"
 
 static json_int_t
@@ -265,7 +264,7 @@ chunk_fetch(struct mu_api *api, const struct mu_api_task *task)
                              offline_text(api, node));
         return;
     }
-    if (fetch->may_skip && member->feature_level >= MU_FEATURE_JOB_OPTIONS) {
+    if (fetch->may_skip) {
         query.offset |= MU_JOB_CHUNK_MAY_SKIP;
     }
     mu_text_format(query.node, sizeof(query.node), "%s", node->name);

@@ -17,7 +17,7 @@ char *mu_nodelist_failover(void);
 
 /* Applies 'json', the argument of the query NODELIST, on the node 'name'. Returns the
  * answer as JSON text on the heap, or null without memory: {"nodelist": true}, or
- * false with a "problem"; and "retires": true, which release 0.2 lacks. */
+ * false with a "problem"; and "retires": true, which the commands of 0.3 require. */
 char *mu_nodelist_change(const char *json, const char *name);
 
 /* Returns whether 'json' asks all daemons to shut down. */

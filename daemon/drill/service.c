@@ -15,7 +15,6 @@
 #include "drill/drill.h"
 #include "drill/json.h"
 #include "drill/results.h"
-#include "replica/feature.h"
 #include "replica/remotes.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
@@ -55,16 +54,13 @@ tick_within(struct mu_drills *drills, int64_t delay_ms)
                                                     mu_instant_after(mu_clock_now(), delay_ms)));
 }
 
-/* Returns null unless this node is a member of a cluster that supports drills. */
+/* Returns null unless this node is a member of a cluster that has a configuration. */
 static const struct mu_state *
 state_get(const struct mu_drills *drills)
 {
     const struct mu_state *state = mu_core_get_state(drills->config.core);
 
-    return mu_core_get_phase(drills->config.core) == MU_CORE_ACTIVE && state->config &&
-                   mu_state_level(state) >= MU_FEATURE_DRILL
-               ? state
-               : NULL;
+    return mu_core_get_phase(drills->config.core) == MU_CORE_ACTIVE && state->config ? state : NULL;
 }
 
 /* ---- Results -------------------------------------------------------------------------- */

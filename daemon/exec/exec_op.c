@@ -215,7 +215,7 @@ unit_cancel(struct mu_exec_op *op, enum mu_op_end end)
 }
 
 /* A lease device has nothing to ask: each node reports the state of its guard by itself. To
- * fence with it is never an operation here, except for a cluster with a node of release 0.2. */
+ * fence with it is never an operation here. */
 static bool
 lease_answer(struct mu_exec_op *op)
 {

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/feature.h"
 #include "replica/state.h"
 #include "sys/clock.h"
 
@@ -145,9 +144,6 @@ lookup_continue(struct lookup *lookup)
         const struct mu_state_member *member = mu_state_find_member(state_of(lookup), node->id);
 
         lookup->node_id = node->id;
-        if (member && member->feature_level < MU_FEATURE_JOB_OPTIONS) {
-            continue;
-        }
         mu_text_format(query.node, sizeof(query.node), "%s", node->name);
         lookup->request = member && !mu_instant_is_due(lookup->end, mu_clock_now())
                               ? config->query(config->user, &query)

@@ -14,7 +14,6 @@
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
 #include "daemon/job/job_record.h"
-#include "replica/feature.h"
 #include "replica/state.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -240,8 +239,7 @@ fetch_start(struct transfer *transfer)
 
         chunk_deliver(transfer, text ? text : "");
         free(text);
-    } else if (source && !source->is_remote && mu_state_level(state) >= MU_FEATURE_JOB_TRANSFER &&
-               is_direct_usable(transfer->owner, source->id)) {
+    } else if (source && !source->is_remote && is_direct_usable(transfer->owner, source->id)) {
         transfer->source_id = source->id;
         query_send(transfer, MU_NODE_QUERY_JOB_TRANSFER);
         stage_enter(transfer, AWAITING_OFFER, OFFER_MS);

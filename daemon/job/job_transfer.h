@@ -7,7 +7,7 @@
  * Output on this node is read from its file. Another node is sent the query JOB_TRANSFER
  * and replies with an offer: a port and a one-time key. A muster-transfer process on each
  * node then carries the chunk over TLS; see transfer_helper.c. The ring carries the chunk
- * instead if it is small or on a remote node, if a member runs release 0.2, or if anything fails.
+ * instead if it is small or on a remote node, or if anything fails.
  *
  * Invariants: at most one sender runs, because there is one port. Every stage of a transfer
  * has a deadline. An offer never reaches a client. */

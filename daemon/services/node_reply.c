@@ -5,7 +5,6 @@
 
 #include "api/node_query.h"
 #include "daemon/corosync/nodelist.h"
-#include "replica/feature.h"
 #include "sys/log.h"
 
 struct call {
@@ -32,15 +31,11 @@ fencing_reply(const struct call *call)
     return NULL;
 }
 
-/* Release 0.2 lets any writer send this query, but its clusters have no self-fencing. */
 static char *
 watchdog_test_reply(const struct call *call)
 {
     const struct mu_node_reply_context *context = call->context;
 
-    if (mu_state_level(context->state) < MU_FEATURE_LEASE) {
-        return strdup("{\"text\": \"self-fencing requires that all nodes are upgraded\"}");
-    }
     if (strcmp(call->query.text, "start") != 0) {
         return strdup("{}");
     }

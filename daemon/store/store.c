@@ -41,7 +41,6 @@ struct job {
     struct job *next;
     struct answer *answer; /* Owned until it is given. */
     enum mu_persist_type type;
-    bool may_append;
     char revision[MU_STORE_REVISION_SIZE];
     int64_t wall_ms;
     size_t size;
@@ -285,10 +284,7 @@ static void
 step_perform(struct mu_store *store, struct job *job)
 {
     struct mu_span record = {job->bytes, job->size};
-    int error = job->may_append
-                    ? mu_store_journal_append(&store->journal, store->steps_fd, job->revision,
-                                              record)
-                    : mu_store_record_write(store->steps_fd, job->revision, record, job->wall_ms);
+    int error = mu_store_journal_append(&store->journal, store->steps_fd, job->revision, record);
 
     if (store->journal.is_failed) {
         store->failed = error;
@@ -337,7 +333,7 @@ job_perform(struct mu_store *store, struct job *job)
         job_answer(store, job, store->failed);
         return;
     }
-    if (job->type != MU_PERSIST_EPOCH && !job->may_append) {
+    if (job->type != MU_PERSIST_EPOCH && job->type != MU_PERSIST_STEP) {
         mu_store_journal_close(&store->journal);
     }
     switch (job->type) {
@@ -701,7 +697,6 @@ mu_store_persist(struct mu_store *store, const struct mu_effect_persist *effect)
     answer->stored.persist_id = effect->persist_id;
     *job = (struct job){.answer = answer,
                         .type = effect->type,
-                        .may_append = effect->may_append,
                         .wall_ms = mu_clock_wall_ms(),
                         .size = effect->bytes.size};
     if (effect->bytes.size > 0) {

@@ -10,7 +10,6 @@
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "replica/feature.h"
 #include "replica/remotes.h"
 
 enum {
@@ -120,7 +119,6 @@ choose_owner(const struct mu_state *state, bool must_be_active)
             mu_state_find_node(state, state->members[i].node_id);
 
         if (node && (node->state == MU_NODE_STATE_ACTIVE || !must_be_active) &&
-            state->members[i].feature_level >= MU_FEATURE_INCIDENTS &&
             (!best || node->joined_view < best->joined_view)) {
             best = node;
         }
@@ -128,7 +126,6 @@ choose_owner(const struct mu_state *state, bool must_be_active)
     return best ? best->id : 0;
 }
 
-/* Counts only the members that can report incidents. */
 static bool
 has_active_member(const struct mu_state *state)
 {

@@ -5,10 +5,8 @@
 #include <string.h>
 
 #include "api/job_request.h"
-#include "job/spec.h"
 #include "job/totals.h"
 #include "model/config_bundle.h"
-#include "replica/feature.h"
 #include "replica/state.h"
 
 /* Concurrent requests all see the same totals here. Larger arrays than this could use up the
@@ -17,45 +15,6 @@ enum { UNCHECKED_PARTS_MAX = 1000 };
 
 /* The cluster's clock is that of the coordinator, and is up to a second old. */
 static const int64_t CLOCK_SKEW_MS = 60000;
-
-static const char *
-option_name(const struct mu_job_entry *entry, struct mu_arena *scratch)
-{
-    struct mu_job_spec spec;
-
-    if (entry->type == MU_JOB_ENTRY_WORD) {
-        return "a request for single tasks";
-    }
-    if (entry->job.index_step != 0) {
-        return "a job array other than 1-N";
-    }
-    if (entry->job.retry_delay_ms != 0) {
-        return "a retry delay";
-    }
-    if (entry->job.is_manual) {
-        return "a manual run of a schedule";
-    }
-    if (mu_job_spec_read(entry->job.spec, scratch, &spec) == 0 &&
-        (spec.script[0] || spec.is_output_pattern)) {
-        return spec.script[0] ? "a script" : "a placeholder in the name of the output file";
-    }
-    return "a dependency other than on success";
-}
-
-int
-mu_job_request_refuse_level(const struct mu_state *state, const char *option, struct mu_errbuf *err)
-{
-    const struct mu_state_node *old = NULL;
-
-    for (uint32_t i = 0; !old && i < state->members_count; i++) {
-        if (state->members[i].feature_level < MU_FEATURE_JOB_OPTIONS) {
-            old = mu_state_find_node(state, state->members[i].node_id);
-        }
-    }
-    mu_errbuf_set(err, "%s is not supported while node \"%s\" runs Muster 0.2; upgrade all nodes "
-                  "first", option, old ? old->name : "?");
-    return -EOPNOTSUPP;
-}
 
 /* Such a job would wait for ever. */
 static int
@@ -92,8 +51,7 @@ submission_check(const struct mu_state *state, const struct mu_job *job, struct 
     return state->config ? bundle_check(state->config, job, err) : 0;
 }
 
-/* Whether options record something of a job that release 0.2 could run as well. Other jobs
- * keep the format of 0.2, and so can be read after a downgrade. */
+/* Whether only the format with options can record all of the job. */
 static bool
 is_better_with_options(const struct mu_job *job)
 {
@@ -121,20 +79,16 @@ job_opened(const struct mu_state *state, const struct mu_job_entry *entry)
 
 int
 mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentials *credentials,
-                     struct mu_arena *scratch, struct mu_job_entry *entry, struct mu_errbuf *err)
+                     struct mu_job_entry *entry, struct mu_errbuf *err)
 {
     bool is_submission = entry->type == MU_JOB_ENTRY_SUBMIT;
-    bool has_level = mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
     const struct mu_job *limited = credentials->uid != 0 ? job_opened(state, entry) : NULL;
     int r = is_submission ? submission_check(state, &entry->job, err) : 0;
 
-    if (entry->has_options && !has_level) {
-        return mu_job_request_refuse_level(state, option_name(entry, scratch), err);
-    }
     if (r == 0 && limited) {
         r = mu_job_totals_check_user(&state->jobs.totals, limited, err);
     }
-    if (r == 0 && has_level) {
+    if (r == 0) {
         entry->job.is_priority_granted = is_submission && credentials->uid == 0 &&
                                          entry->job.priority > 0 &&
                                          strcmp(entry->job.user, "root") != 0;

@@ -28,16 +28,10 @@ MU_NODISCARD int mu_job_request_read(const json_t *request,
  * or {"hex": DIGITS} if 'bytes' is not UTF-8. */
 json_t *mu_job_request_bytes(const char *bytes, struct mu_arena *scratch);
 
-/* Checks such an entry against the cluster (job_admit.c): its feature level, its queues and
- * the limits of the user. Adds the options that the level allows. 0 or negative errno with a
- * sentence. */
+/* Checks such an entry against the cluster (job_admit.c): its queues and the limits of the user.
+ * Adds the options that the job needs. Returns 0, or a negative errno with a message. */
 MU_NODISCARD int mu_job_request_admit(const struct mu_state *state,
                                       const struct mu_api_credentials *credentials,
-                                      struct mu_arena *scratch, struct mu_job_entry *entry,
-                                      struct mu_errbuf *err);
-
-/* Reports that 'option' needs all nodes to be upgraded. Returns -EOPNOTSUPP. */
-int mu_job_request_refuse_level(const struct mu_state *state, const char *option,
-                                struct mu_errbuf *err);
+                                      struct mu_job_entry *entry, struct mu_errbuf *err);
 
 #endif /* MU_API_JOB_REQUEST_H */

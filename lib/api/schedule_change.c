@@ -6,7 +6,6 @@
 #include "doc/doc.h"
 #include "job/schedule_config.h"
 #include "model/config_part.h"
-#include "replica/feature.h"
 
 static bool
 mentions_schedule(struct mu_span xml)
@@ -44,8 +43,5 @@ mu_schedule_change_check(const struct mu_schedule_reader *reader, const struct m
     }
     rc = mu_config_read(reader->arena, doc, MU_CONFIG_LENIENT, &config, NULL);
     mu_doc_free(doc);
-    return rc < 0 ? 0
-                  : mu_schedule_config_check_change(
-                        reader, config, former,
-                        state && mu_state_level(state) < MU_FEATURE_JOB_OPTIONS);
+    return rc < 0 ? 0 : mu_schedule_config_check_change(reader, config, former);
 }

@@ -7,7 +7,6 @@
 #include "api/job_request.h"
 #include "base/text.h"
 #include "replica/body.h"
-#include "replica/feature.h"
 
 enum {
     DEFAULT_TIMEOUT_MS = 15 * 60 * 1000,
@@ -204,9 +203,6 @@ mu_update_request_read(const json_t *request, const struct mu_state *state, stru
         mu_errbuf_set(err, "invalid action: expected start with the field \"update\", resume, "
                            "or pause, skip or abort without it");
         return -EINVAL;
-    }
-    if (mu_state_level(state) < MU_FEATURE_UPDATE) {
-        return mu_job_request_refuse_level(state, "a cluster update", err);
     }
     *ret_entry = (struct mu_job_entry){.type = MU_JOB_ENTRY_UPDATE,
                                        .action = (enum mu_update_action)action};

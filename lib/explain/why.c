@@ -293,9 +293,6 @@ remote_text(const struct mu_why *why, const struct mu_status_node *status, bool 
     const struct mu_config *config = why->snapshot->config;
     const struct mu_config_node *node = mu_config_find_node(config, status->name);
 
-    if (why->snapshot->status->is_without_remote) {
-        return "remote nodes cannot be used until every cluster node has been upgraded";
-    }
     if (!node || node->connection == MU_CONFIG_NONE) {
         return "the remote node has no connection resource";
     }

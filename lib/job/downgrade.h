@@ -2,7 +2,8 @@
 #ifndef MU_JOB_DOWNGRADE_H
 #define MU_JOB_DOWNGRADE_H
 
-/* Downgrade: removes the options of job.h when a node of release 0.2 joins the cluster.
+/* Downgrade: removes the options of job.h when a node of release 0.2 joins the cluster,
+ * which happens only in a recording of release 0.3.
  *
  * No task is then started differently than it was submitted: a job that depends on an
  * option is held or cancelled. Running tasks continue. Scripts and output patterns need

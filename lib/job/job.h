@@ -15,9 +15,8 @@
  * (from 'next' on), in 'again', in a run, in 'failed', or counted as ok. The number
  * of a run is never used twice.
  *
- * Members marked "option" need MU_FEATURE_JOB_OPTIONS. They are zero or empty unless
- * 'has_options' is set, and whatever lacks that flag is encoded and treated exactly as by
- * release 0.2. */
+ * Members marked "option" are zero or empty unless 'has_options' is set, and whatever lacks that
+ * flag is encoded as release 0.2 stored it. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -269,7 +268,7 @@ struct mu_jobs {
     struct mu_job_series *series; /* Sorted by name. */
     uint32_t series_count;
     uint32_t series_capacity;
-    struct mu_update update; /* Needs MU_FEATURE_UPDATE; encoded apart from the table. */
+    struct mu_update update; /* Encoded apart from the table. */
     struct mu_job_totals totals;
 };
 

@@ -43,7 +43,6 @@ struct mu_schedule_parameter {
     const char *fallback; /* The default, or null. */
     const char *description;
     bool is_required;
-    bool is_new; /* The agent of release 0.2 would ignore it. */
 };
 
 /* All parameters, ended by a null name. */

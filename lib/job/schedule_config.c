@@ -61,33 +61,9 @@ fault_add(const struct mu_schedule_reader *reader, const char *id, mu_schedule_f
         mu_text_make(reader->arena, "schedule \"%.80s\": %s", id, reader->err->text);
 }
 
-/* Release 0.2 would ignore a new parameter, and fail to start with a zone in "when". */
-static bool
-is_too_new(const struct mu_schedule_reader *reader, const struct mu_pair *pair)
-{
-    const struct mu_schedule_parameter *declared = mu_schedule_find_parameter(pair->name);
-    struct mu_calendar calendar;
-
-    if (declared && declared->is_new && pair->value[0]) {
-        mu_errbuf_set(reader->err,
-                      "parameter \"%s\" is not supported while a node runs Muster 0.2; finish "
-                      "the upgrade first",
-                      pair->name);
-        return true;
-    }
-    if (strcmp(pair->name, "when") == 0 && mu_calendar_read(pair->value, &calendar, NULL) < 0) {
-        mu_errbuf_set(reader->err,
-                      "when=\"%.100s\" is not supported while a node runs Muster 0.2; specify "
-                      "the time zone in the parameter timezone, or finish the upgrade first",
-                      pair->value);
-        return true;
-    }
-    return false;
-}
-
-static mu_schedule_faults
-faults_find(const struct mu_schedule_reader *reader, const struct mu_config *config,
-            uint32_t index, bool is_mixed)
+mu_schedule_faults
+mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
+                               const struct mu_config *config, uint32_t index)
 {
     const struct mu_config_resource *resource = &config->resources[index];
     const struct mu_schedule_place place = {.config = config, .resource = index};
@@ -102,8 +78,7 @@ faults_find(const struct mu_schedule_reader *reader, const struct mu_config *con
             const struct mu_pair *pair = &block->pairs[k];
 
             if (pair->value && !is_secret(pair->value) &&
-                (mu_schedule_check_value(reader, pair->name, pair->value) < 0 ||
-                 (is_mixed && is_too_new(reader, pair)))) {
+                mu_schedule_check_value(reader, pair->name, pair->value) < 0) {
                 fault_add(reader, resource->id, &faults);
             }
         }
@@ -119,13 +94,6 @@ faults_find(const struct mu_schedule_reader *reader, const struct mu_config *con
         }
     }
     return faults;
-}
-
-mu_schedule_faults
-mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
-                               const struct mu_config *config, uint32_t resource)
-{
-    return faults_find(reader, config, resource, false);
 }
 
 /* Returns the first of 'faults' that is not in 'known', or null. */
@@ -147,8 +115,7 @@ new_fault(mu_schedule_faults faults, mu_schedule_faults known)
 
 int
 mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
-                                const struct mu_config *config, const struct mu_config *former,
-                                bool is_mixed)
+                                const struct mu_config *config, const struct mu_config *former)
 {
     for (uint32_t i = 0; i < config->resources_count; i++) {
         mu_schedule_faults faults = {0};
@@ -157,14 +124,14 @@ mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
         const char *fault;
 
         if (mu_schedule_config_is_schedule(&config->resources[i])) {
-            faults = faults_find(reader, config, i, is_mixed);
+            faults = mu_schedule_config_find_faults(reader, config, i);
         }
         if (faults.count > 0 && former) {
             before = mu_config_find_resource(former, config->resources[i].id);
         }
         if (before != MU_CONFIG_NONE &&
             mu_schedule_config_is_schedule(&former->resources[before])) {
-            known = faults_find(reader, former, before, is_mixed);
+            known = mu_schedule_config_find_faults(reader, former, before);
         }
         fault = new_fault(faults, known);
         if (fault) {

@@ -36,12 +36,12 @@ MU_NODISCARD int mu_schedule_config_read(const struct mu_schedule_reader *reader
 /* Returns the invalid values of schedule 'resource', whichever rule selects them. */
 mu_schedule_faults mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
                                                   const struct mu_config *config,
-                                                  uint32_t resource);
+                                                  uint32_t index);
 
 /* Returns -EBADMSG with a message if 'config' has an invalid value that 'former' (may be
- * null) does not have, otherwise 0. 'is_mixed': some nodes run release 0.2. */
+ * null) does not have, otherwise 0. */
 MU_NODISCARD int mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
                                                  const struct mu_config *config,
-                                                 const struct mu_config *former, bool is_mixed);
+                                                 const struct mu_config *former);
 
 #endif /* MU_JOB_SCHEDULE_CONFIG_H */

@@ -26,7 +26,6 @@ struct mu_job_spec {
     uint32_t words_count;
     struct mu_pair *environment; /* Beside the usual one. */
     uint32_t environment_count;
-    /* The others need MU_FEATURE_JOB_OPTIONS. Release 0.2 refuses to run such a spec. */
     const char *script;  /* Not empty: this text is run, by /bin/sh unless it starts with
                             "#!". words[0] is then only its name; the other words are its
                             arguments. Never null after reading. */

@@ -52,7 +52,6 @@ enum word {
     WORD_LEASE_WAIT,
     WORD_DELAYED,
     WORD_FENCING_PAUSED,
-    WORD_WITHOUT_REMOTE,
     WORD_CLASS,
     WORD_PROVIDER,
     WORD_TYPE,
@@ -105,7 +104,6 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_LEASE_WAIT] = "muster-lease-wait",
     [WORD_DELAYED] = "muster-reconnect-delayed",
     [WORD_FENCING_PAUSED] = "muster-remote-fencing-paused",
-    [WORD_WITHOUT_REMOTE] = "muster-without-remote",
     [WORD_CLASS] = "class",
     [WORD_PROVIDER] = "provider",
     [WORD_TYPE] = "type",
@@ -145,7 +143,6 @@ struct reader {
     MU_VEC(struct mu_status_duration) durations;
     MU_VEC(const char *) absent_nodes;
     bool is_remote_fencing_paused;
-    bool is_without_remote;
     /* Of the node that is open. */
     MU_VEC(struct mu_pair) attributes;
     MU_VEC(struct mu_pair) utilization;
@@ -338,7 +335,6 @@ status_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
 {
     for (unsigned i = 0; i < tag->attributes_count; i++) {
         reader->is_remote_fencing_paused |= tag->attributes[i].word == WORD_FENCING_PAUSED;
-        reader->is_without_remote |= tag->attributes[i].word == WORD_WITHOUT_REMOTE;
     }
 }
 
@@ -865,7 +861,6 @@ snapshot_make(struct reader *reader, const struct mu_config *config,
     status->absent_nodes = reader->absent_nodes.items;
     status->absent_nodes_count = (uint32_t)reader->absent_nodes.count;
     status->is_remote_fencing_paused = reader->is_remote_fencing_paused;
-    status->is_without_remote = reader->is_without_remote;
     snapshot->config = config;
     snapshot->status = status;
     snapshot->now_ms = now_ms;

@@ -358,7 +358,6 @@ mu_cib_status_write(const struct mu_status *status, unsigned indent,
     open(&writer, "status");
     attribute(&writer, "muster-remote-fencing-paused",
               status->is_remote_fencing_paused ? "true" : NULL);
-    attribute(&writer, "muster-without-remote", status->is_without_remote ? "true" : NULL);
     inside(&writer);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         if (status->nodes[i].is_seen) {

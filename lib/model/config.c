@@ -33,26 +33,6 @@ mu_config_is_connection(const char *provider, const char *type)
            mu_text_equal_or_null(type, "remote");
 }
 
-bool
-mu_config_only_keeps(const struct mu_config *config, const char *id)
-{
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        const struct mu_config_resource *resource = &config->resources[i];
-        size_t length = resource->is_only_kept ? strlen(resource->id) : 0;
-        const char *rest = id + length;
-
-        if (length == 0 || strncmp(id, resource->id, length) != 0) {
-            continue;
-        }
-        if (*rest == '\0' || *rest == ':' ||
-            (resource->kind == MU_RESOURCE_BUNDLE && *rest == '-' &&
-             mu_config_find_resource(config, id) == MU_CONFIG_NONE)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 const struct mu_config_node *
 mu_config_find_node(const struct mu_config *config, const char *name)
 {

@@ -158,8 +158,7 @@ struct mu_config_resource {
     uint32_t remote_node; /* A connection: index into 'nodes' of its node. Else NONE. */
     uint32_t guest_node;  /* A container: index into 'nodes' of the node in it. Else NONE. */
     uint32_t container;   /* The resource that its meta attribute "container" names, or NONE. */
-    bool is_only_kept;    /* A bundle, a connection, or what holds one or is in one: left alone
-                             while mu_status.is_without_remote. */
+    bool is_only_kept;    /* A bundle, a connection, or what holds one or is in one. */
 };
 
 enum mu_remote_kind {
@@ -504,10 +503,6 @@ uint32_t mu_config_outermost(const struct mu_config *config, uint32_t index);
 /* Tells whether an agent stands for the connection to a remote node. As a
  * program it can do nothing but fail. Texts may be null. */
 bool mu_config_is_connection(const char *provider, const char *type);
-
-/* Tells whether resource 'id', which a node reports, belongs to what is only
- * kept: the containers and addresses of a bundle have names made of its own. */
-bool mu_config_only_keeps(const struct mu_config *config, const char *id);
 
 /* Returns the node called 'name', or null. */
 const struct mu_config_node *mu_config_find_node(const struct mu_config *config,

@@ -508,7 +508,6 @@ struct votes {
     uint32_t of_nodes;
     const struct line *of_device; /* Null: the device's are not given. */
     bool has_device;
-    bool has_device_tie_breaker; /* The device prefers a node by its id. */
     bool is_lms;
 };
 
@@ -539,8 +538,6 @@ votes_read(const struct lines *lines)
             votes.of_device = line;
         } else if (is_device && strcmp(line->key, "algorithm") == 0) {
             votes.is_lms = strcmp(line->value, "lms") == 0;
-        } else if (is_device && strcmp(line->key, "tie_breaker") == 0) {
-            votes.has_device_tie_breaker = number_of(line->value) != 0;
         }
     }
     return votes;
@@ -738,20 +735,6 @@ mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
     }
     return 2 * left > total ||
            (is_on(&lines, "two_node") && votes.nodes_count == 2);
-}
-
-bool
-mu_ringconf_is_plain(struct mu_arena *arena, const char *text)
-{
-    struct lines lines = lines_read(arena, text);
-    struct votes votes = votes_read(&lines);
-
-    return !key_get(&lines, "totem", "config_version") &&
-           !is_on(&lines, "auto_tie_breaker") &&
-           votes.of_nodes == votes.nodes_count &&
-           !votes.has_device_tie_breaker &&
-           !(votes.has_device && key_get(&lines, "quorum", "expected_votes")) &&
-           !(votes.is_lms && votes.of_device);
 }
 
 const char *

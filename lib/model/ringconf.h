@@ -87,10 +87,6 @@ MU_NODISCARD int mu_ringconf_remove(struct mu_arena *arena, const char *text,
 bool mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
                                     const char *name);
 
-/* Returns whether an edit of 'text' changes no more than the nodelist, two_node
- * and a count of nodes in expected_votes, which is all that release 0.2 does. */
-bool mu_ringconf_is_plain(struct mu_arena *arena, const char *text);
-
 /* Returns a warning about the quorum options of 'text' after
  * its nodelist has changed, or null. */
 const char *mu_ringconf_warning(struct mu_arena *arena, const char *text);

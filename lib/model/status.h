@@ -228,7 +228,6 @@ struct mu_status {
     const char **absent_nodes;
     uint32_t absent_nodes_count;
     bool is_remote_fencing_paused; /* UNCLEAN remote nodes (not guests) are treated as HELD. */
-    bool is_without_remote; /* A member is too old for remote nodes: see 'is_only_kept'. */
 };
 
 /* Returns the index of the node 'name' in status->nodes, or MU_CONFIG_NONE. */

@@ -189,8 +189,7 @@ configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_
     request->timeout_ms = params.timeout_ms;
     /* The deadline of the operation includes this delay. A delayed recurring operation is left out
      * of the plan instead: see sched/start_delay.h. */
-    if (exec->kind == MU_CORE_EXEC_FLIGHT && exec->op.interval_ms == 0 &&
-        mu_state_level(&core->state) >= MU_FEATURE_START_DELAY) {
+    if (exec->kind == MU_CORE_EXEC_FLIGHT && exec->op.interval_ms == 0) {
         request->delay_ms = params.start_delay_ms;
     }
     if (!params.is_timeout_set) {

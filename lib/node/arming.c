@@ -129,7 +129,7 @@ policy_update(struct mu_core *core)
         mu_digest_is_equal(arming->policy.config_digest, state->config_digest)) {
         return;
     }
-    if (state->config && mu_state_level(state) >= MU_FEATURE_LEASE) {
+    if (state->config) {
         policy = mu_lease_read_policy(&core->scratch, state->config, state->wall_ms);
     }
     arming->policy = (struct mu_core_arming_policy){.is_on = policy.is_on,

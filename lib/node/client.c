@@ -193,8 +193,8 @@ mu_client_withdraw(struct mu_core *core)
     if (core->phase != MU_CORE_ACTIVE || !proposal->is_present || proposal->is_refused ||
         proposal->is_jobs || proposal->origin_incarnation != core->incarnation ||
         proposal->request > INT64_MAX || is_awaited(core, proposal->request) ||
-        mu_state_level(state) < MU_FEATURE_WITHDRAW || !state->is_quorate ||
-        !mu_apply_may_complete(state) || !mu_instant_is_due(core->outbox.withdraw_due, core->now)) {
+        !state->is_quorate || !mu_apply_may_complete(state) ||
+        !mu_instant_is_due(core->outbox.withdraw_due, core->now)) {
         return;
     }
     withdraw.name =

@@ -106,7 +106,6 @@ mu_conflict_consider(struct mu_core *core)
     }
     /* No deadline of its own: a TICK comes every second. */
     if (state->is_complete && !state->proposal.is_present &&
-        mu_state_level(state) >= MU_FEATURE_FORCE &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
         (void)mu_outbox_send(

@@ -398,7 +398,7 @@ uint32_t
 mu_core_find_outdated(const struct mu_core *core)
 {
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (!mu_view_can_read(core, &core->membership.hellos[i])) {
+        if (mu_gather_is_unsupported(core, core->membership.hellos[i].body.feature_level)) {
             return core->membership.hellos[i].node_id;
         }
     }

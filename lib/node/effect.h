@@ -92,7 +92,6 @@ struct mu_effect_persist {
     const char *revision; /* All but EPOCH: such as 2-15 (epoch, index):
                              names the record, sorts by its numbers. */
     struct mu_span bytes;
-    bool may_append; /* STEP: it may share a file with the steps before it. */
 };
 
 struct mu_effect_reply {

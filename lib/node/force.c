@@ -90,7 +90,7 @@ obstacle_find(struct mu_core *core)
         const struct mu_body_node *node = &core->nodelist[i];
         const struct mu_core_hello *hello = mu_view_find_hello(core, node->id);
 
-        if (hello && hello->body.feature_level < MU_FEATURE_FORCE) {
+        if (hello && mu_gather_is_unsupported(core, hello->body.feature_level)) {
             return mu_text_make(
                 &core->scratch,
                 "node \"%s\" runs an older version of musterd; upgrade it",
@@ -231,8 +231,7 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
     bool is_wanted;
 
     if (core->phase != MU_CORE_ACTIVE || !state->is_quorate ||
-        mu_apply_may_complete(state) ||
-        mu_state_level(state) < MU_FEATURE_FORCE || mu_force_is_pending(core)) {
+        mu_apply_may_complete(state) || mu_force_is_pending(core)) {
         return;
     }
     is_wanted = mu_apply_are_others_down(state)

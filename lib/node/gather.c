@@ -56,8 +56,7 @@ has_linked_peer(const struct mu_core *core)
     }
     return !core->membership.is_decided && core->membership.is_quorate && core->membership.ring_nodes_count > 1 &&
            core->membership.ring_contested.ms == core->membership.ring_begun.ms &&
-           core->membership.linked_count > core->membership.ring_nodes_count &&
-           mu_state_level(&core->state) >= MU_FEATURE_LINKED_PEER;
+           core->membership.linked_count > core->membership.ring_nodes_count;
 }
 
 void
@@ -182,7 +181,7 @@ index_in_force(const struct mu_core *core)
     uint64_t index = 0;
 
     /* The indexes of an earlier generation belong to another history. */
-    for (uint32_t i = 0; hellos_level(core) >= MU_FEATURE_FORCE && i < core->membership.hellos_count; i++) {
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
         uint64_t own = mu_state_epoch_generation(core->membership.hellos[i].body.state_epoch);
 
         generation = own > generation ? own : generation;
@@ -224,9 +223,9 @@ hello_is_newer(const struct mu_body_hello *a, const struct mu_body_hello *b)
 /* Both of two voters can have quorum. The one that is fenced by its lease lives on if it runs
  * nothing, and counts epochs as the other one does; but it promises none of them. */
 static bool
-is_pair(const struct mu_core *core, uint32_t level)
+is_pair(const struct mu_core *core)
 {
-    return core->nodelist_count == 2 && level >= MU_FEATURE_PAIR_PROMISE;
+    return core->nodelist_count == 2;
 }
 
 /* Whether a disk knows of a configuration that may have been acknowledged and
@@ -235,9 +234,9 @@ is_pair(const struct mu_core *core, uint32_t level)
  * have got it. */
 static bool
 disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
-              const struct mu_body_hello *hot, uint32_t level)
+              const struct mu_body_hello *hot)
 {
-    bool is_unpromised = is_pair(core, level) && hot->promised_epoch < hot->state_epoch;
+    bool is_unpromised = is_pair(core) && hot->promised_epoch < hot->state_epoch;
     uint64_t known = mu_state_epoch_known(is_unpromised ? hot->promised_epoch : hot->state_epoch);
     uint64_t index = hot->state_index & ~MU_HELLO_PROPOSED;
     bool is_proposed = hot->state_index != index;
@@ -246,7 +245,7 @@ disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
         return false;
     }
     /* A running cluster does not take over what a node stored while it was forced. */
-    if (level >= MU_FEATURE_FORCE && (hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+    if ((hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
         mu_state_epoch_generation(disk->durable_epoch) >
             mu_state_epoch_generation(hot->state_epoch)) {
         return false;
@@ -313,8 +312,7 @@ is_newest_here(const struct mu_core *core)
         return false;
     }
     has_majority = sound >= core->nodelist_count / 2 + 1;
-    if ((has_majority && (!core->allows_minority || promise->body.promised_epoch == 0 ||
-                          hellos_level(core) < MU_FEATURE_FORCE)) ||
+    if ((has_majority && (!core->allows_minority || promise->body.promised_epoch == 0)) ||
         (sound > 0 && core->membership.hellos_count >= core->nodelist_count)) {
         return true;
     }
@@ -400,7 +398,7 @@ source_choose(const struct mu_core *core)
             disk = at;
         }
     }
-    if (hot && disk && disk_is_newer(core, &disk->body, &hot->body, level)) {
+    if (hot && disk && disk_is_newer(core, &disk->body, &hot->body)) {
         hot = NULL;
     }
     /* Who had no quorum may go on with a majority: what others know in addition is
@@ -459,7 +457,7 @@ view_first_send(struct mu_core *core, struct choice choice)
         epoch_max = body->durable_epoch > epoch_max ? body->durable_epoch
                                                     : epoch_max;
         if (is_source || is_same ||
-            (choice.is_cold ? mu_view_can_read(core, hello)
+            (choice.is_cold ? !mu_gather_is_unsupported(core, hello->body.feature_level)
                             : mu_view_may_join(core, hello))) {
             mu_view_add_member(&view, hello, !is_source && !is_same);
         }
@@ -648,18 +646,17 @@ mu_gather_is_overtaken(const struct mu_core *core)
                                       .promised_epoch = core->storage.promised_epoch,
                                       .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
                                       .state_index = state_index(state)};
-    uint32_t level = mu_state_level(state);
     bool is_leading = state->is_quorate && !are_few(core, state->members_count);
 
     if (core->phase != MU_CORE_ACTIVE || !core->membership.is_quorate ||
-        (is_leading && (!is_pair(core, hellos_level(core)) || mu_apply_may_complete(state)))) {
+        (is_leading && (!is_pair(core) || mu_apply_may_complete(state)))) {
         return false;
     }
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
         const struct mu_body_hello *body = &core->membership.hellos[i].body;
 
         if ((!is_leading && body->is_hot && body->state_epoch > state->epoch) ||
-            (!body->is_damaged && disk_is_newer(core, body, &own, level))) {
+            (!body->is_damaged && disk_is_newer(core, body, &own))) {
             return true;
         }
     }

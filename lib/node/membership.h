@@ -114,9 +114,6 @@ struct mu_core_hello *mu_view_find_hello(struct mu_core *core,
                                          uint32_t node_id);
 bool mu_view_is_of_member(const struct mu_core *core, const struct mu_core_hello *hello);
 bool mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello);
-/* Tells whether a daemon knows what is in the state that it would get; a version that
- * knows no jobs would lose them. */
-bool mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello);
 void mu_view_add_member(struct mu_body_view *view,
                         const struct mu_core_hello *hello, bool is_joiner);
 void mu_view_announce(struct mu_core *core, struct mu_body_view *view);

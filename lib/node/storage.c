@@ -340,7 +340,7 @@ mu_storage_compare(struct mu_core *core)
     uint64_t theirs = mu_state_epoch_generation(core->state.epoch);
     struct record record = {0};
 
-    /* A downgrade changes the job table without a batch, and this daemon might have missed it. */
+    /* Beside 0.2, release 0.3 changed the job table without a batch; this disk might lack it. */
     core->storage.is_record_due |= core->state.jobs.decided > 0;
     if ((own == 0 && theirs == 0) || core->storage.record.bytes.size == 0 ||
         !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
@@ -420,20 +420,6 @@ kept_read(const struct mu_core *core, struct mu_arena *arena)
                    mu_body_decode(arena, core->storage.kept, kept_visit, kept)
                ? kept
                : NULL;
-}
-
-bool
-mu_storage_has_remotes(const struct mu_core *core)
-{
-    struct mu_arena arena;
-    const struct kept *kept;
-    bool has_remotes;
-
-    mu_arena_init(&arena, core->scratch.size_max);
-    kept = kept_read(core, &arena);
-    has_remotes = kept && kept->remotes.is_present;
-    mu_arena_done(&arena);
-    return has_remotes;
 }
 
 static bool
@@ -519,8 +505,7 @@ down_list(const struct mu_state *state, uint32_t *ids)
 {
     uint32_t count = 0;
 
-    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_KEPT_DOWN && i < state->nodes_count;
-         i++) {
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
         if (mu_state_is_voter(&state->nodes[i]) &&
             state->nodes[i].state == MU_NODE_STATE_DOWN &&
             !mu_state_find_member(state, state->nodes[i].id)) {
@@ -578,8 +563,7 @@ kept_encode(struct mu_core *core)
     kept->state = &state;
     kept->ring = core->membership.ring;
     kept->down_count = down_list(&state, kept->down_ids);
-    if (kept->down_count > 0 || kept->remotes.is_present ||
-        (tickets > 0 && mu_state_level(&state) >= MU_FEATURE_KEPT_DOWN)) {
+    if (kept->down_count > 0 || kept->remotes.is_present || tickets > 0) {
         kept->boot_id = core->boot_id;
     }
     return mu_body_encode(&core->scratch, kept_visit, kept);
@@ -900,7 +884,6 @@ step_persist(struct mu_core *core, struct mu_core_step step)
     struct mu_effect_persist *effect =
         config_persist(core, MU_PERSIST_STEP, step.place.epoch, step.place.index);
 
-    effect->may_append = mu_state_level(&core->state) >= MU_FEATURE_JOB_JOURNAL;
     effect->bytes = mu_body_encode(&core->scratch, step_visit, &step);
     /* Decoding copies the batches to the arena of the record. */
     core->storage.step = (struct mu_core_step){.place = step.place};
@@ -929,9 +912,8 @@ backlog_persist(struct mu_core *core)
     struct mu_backlog_batches missed =
         mu_backlog_find(&core->storage.backlog, state, record->place.index);
 
-    if (missed.count == 0 || mu_state_level(state) < MU_FEATURE_JOB_JOURNAL ||
-        record->is_superseded || record->place.epoch != state->epoch || !may_step(core) ||
-        (state->proposal.is_present && !state->proposal.is_jobs)) {
+    if (missed.count == 0 || record->is_superseded || record->place.epoch != state->epoch ||
+        !may_step(core) || (state->proposal.is_present && !state->proposal.is_jobs)) {
         return false;
     }
     missed.count--;
@@ -1113,11 +1095,6 @@ mu_storage_consider(struct mu_core *core)
 {
     struct promise promise;
 
-    if (core->phase == MU_CORE_ACTIVE && core->storage.downgraded_view != core->state.view &&
-        mu_state_level(&core->state) < MU_FEATURE_JOB_OPTIONS) {
-        core->storage.downgraded_view = core->state.view;
-        core->storage.is_record_due = true;
-    }
     if (core->phase == MU_CORE_ACTIVE) {
         mu_backlog_update(&core->storage.backlog, &core->state, core->storage.record.place.index);
     } else {

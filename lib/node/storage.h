@@ -65,7 +65,6 @@ struct mu_core_storage {
     struct mu_core_place failed; /* What could not be stored last. */
     struct mu_core_step step;   /* Under way, if it has an index. */
     struct mu_backlog backlog;
-    uint64_t downgraded_view;   /* The last view that removed the options of jobs. */
     bool is_record_due;         /* The steps on disk might not lead to the job table. */
     uint64_t epoch_persist_id;  /* Under way, or 0. */
     uint64_t epoch_persist_epoch;
@@ -97,8 +96,6 @@ struct mu_span mu_storage_encode_tickets(struct mu_core *core, struct mu_arena *
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says
  * so of all of them and they are in the ring; and the remote nodes that were down. */
 void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply);
-/* Tells whether the cluster had remote nodes when this node made its promise. */
-bool mu_storage_has_remotes(const struct mu_core *core);
 /* Compares the disk with a state that was just received. */
 void mu_storage_compare(struct mu_core *core);
 /* Discards the result of that comparison: the state is replaced. */

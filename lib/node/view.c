@@ -365,21 +365,13 @@ static void
 unsupported_report(struct mu_core *core, uint32_t node_id, uint32_t level)
 {
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
-                  "musterd on node ID %u is older than release 0.2 (feature "
+                  "musterd on node ID %u is older than release 0.3 (feature "
                   "level %u) and cannot share a cluster with this version; "
-                  "upgrade all nodes to 0.2 first, or restart them all with "
+                  "upgrade all nodes to 0.3 first, or restart them all with "
                   "this version in maintenance mode, which keeps the resources "
                   "running; see ROLLING UPGRADE in muster-setup(7)",
                   node_id, level);
     core->is_changed = true;
-}
-
-/* Release 0.2 would take a remote node for a voter, or start its resources a second time. */
-static bool
-lacks_remotes(const struct mu_core *core, uint32_t level)
-{
-    return level < MU_FEATURE_REMOTE &&
-           (core->membership.is_hot ? core->state.remotes_count > 0 : mu_storage_has_remotes(core));
 }
 
 void
@@ -399,11 +391,6 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
     split_report(core, node_id, &decoded);
     if (!hello && mu_gather_is_unsupported(core, decoded.feature_level)) {
         unsupported_report(core, node_id, decoded.feature_level);
-    } else if (!hello && lacks_remotes(core, decoded.feature_level)) {
-        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_VIEW,
-                      "cannot admit node ID %u: its musterd is too old for remote nodes and "
-                      "bundles; upgrade it, or remove them from the configuration",
-                      node_id);
     }
     /* A member can leave the group and be back before any view says so. Who was only
      * left out as silent, and has its state, has missed nothing. */
@@ -699,7 +686,7 @@ view_refuse(struct mu_core *core, const struct mu_body_view *view)
         return false;
     }
     if (is_listed && !is_joiner) {
-        /* Release 0.2 has admitted one. Only a joiner is given no operations. */
+        /* Release 0.3 has admitted one. Only a joiner is given no operations. */
         mu_view_rejoin(core, "a node with an unsupported version of musterd "
                              "was admitted to the cluster");
         return true;
@@ -1219,22 +1206,6 @@ mu_view_find_hello(struct mu_core *core, uint32_t node_id)
     return i < core->membership.hellos_count ? &core->membership.hellos[i] : NULL;
 }
 
-bool
-mu_view_can_read(const struct mu_core *core, const struct mu_core_hello *hello)
-{
-    uint64_t epoch =
-        core->state.epoch > core->storage.promised_epoch ? core->state.epoch : core->storage.promised_epoch;
-
-    /* An older version would overwrite what it has stored in another generation. */
-    if (hello->body.feature_level < MU_FEATURE_FORCE && hello->body.durable_index > 0 &&
-        mu_state_epoch_generation(hello->body.durable_epoch) <
-            mu_state_epoch_generation(epoch)) {
-        return false;
-    }
-    return !mu_gather_is_unsupported(core, hello->body.feature_level) &&
-           !lacks_remotes(core, hello->body.feature_level);
-}
-
 /* Who is being shot right now must not come in: the shot would hit the new
  * life. It may when it proves by its boot identity that the old one is over;
  * that of a node which this state has never seen proves nothing. A fencing
@@ -1247,7 +1218,8 @@ mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello)
     const struct mu_state_node *node =
         mu_state_find_node(&core->state, hello->node_id);
 
-    if (!mu_view_can_read(core, hello) || !mu_gather_may_count(core, hello)) {
+    if (mu_gather_is_unsupported(core, hello->body.feature_level) ||
+        !mu_gather_may_count(core, hello)) {
         return false;
     }
     return !fence || !node || mu_fence_is_cancellable(&core->state, fence, &core->scratch) ||

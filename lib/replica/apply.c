@@ -105,7 +105,7 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
         return;
     }
     member->has_promised = true;
-    if (body->kept_serial > member->kept_serial && mu_state_level(state) >= MU_FEATURE_REMOTE) {
+    if (body->kept_serial > member->kept_serial && mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         member->kept_serial = body->kept_serial;
         mu_runner_advance(apply);
     }

@@ -128,7 +128,7 @@ void mu_apply_jobs_commit(struct mu_apply *apply,
 void mu_apply_jobs_reject(struct mu_apply *apply,
                           const struct mu_state_proposal *proposal);
 /* Applies a batch to a table that nobody looks at yet. */
-/* Removes what needs MU_FEATURE_JOB_OPTIONS from the table and from the pending entries. */
+/* Removes the options of jobs from the table and from the pending entries. */
 void mu_apply_jobs_downgrade(struct mu_apply *apply);
 void mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
                           struct mu_arena *scratch, struct mu_span bytes);

@@ -28,7 +28,7 @@ static int
 nodes_count_check(const struct mu_state *state, const struct mu_config *config,
                   struct mu_errbuf *err)
 {
-    if (mu_state_level(state) < MU_FEATURE_NODE_LIMIT ||
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3 ||
         config->nodes_count <= MU_NODES_COUNT_MAX ||
         (state->config && config->nodes_count <= state->config->nodes_count)) {
         return 0;
@@ -43,7 +43,7 @@ nodes_count_check(const struct mu_state *state, const struct mu_config *config,
 static int
 lease_check(const struct mu_apply *apply, const struct mu_config *config, struct mu_errbuf *err)
 {
-    const char *fault = mu_state_level(apply->state) >= MU_FEATURE_LEASE
+    const char *fault = mu_state_level(apply->state) >= MU_FEATURE_RULES_0_3
                             ? mu_lease_judge_change(apply->scratch, config, apply->state->config)
                             : NULL;
 
@@ -92,7 +92,7 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
     if (r == 0) {
         r = lease_check(apply, config, err);
     }
-    if (r == 0 && mu_state_level(state) >= MU_FEATURE_REMOTE &&
+    if (r == 0 && mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
         (!mu_remotes_check_config(state, config, apply->scratch, err) ||
          !mu_removed_check_config(state, config, err))) {
         r = -EBADMSG;
@@ -183,7 +183,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     struct mu_doc *doc = NULL;
     int r;
 
-    if ((body->is_kept && mu_state_level(state) < MU_FEATURE_FORCE) ||
+    if ((body->is_kept && mu_state_level(state) < MU_FEATURE_RULES_0_3) ||
         (body->source != MU_SOURCE_EXTERNAL && mu_state_level(state) < MU_FEATURE_WRITERS)) {
         return; /* A member that joined meanwhile cannot read it. It is sent again. */
     }
@@ -317,7 +317,7 @@ mu_apply_ask_members(struct mu_state *state, bool is_new_epoch)
     /* While all who were asked have stayed, none has decided it with fewer votes. */
     if (proposal->needed_count == 0 ||
         (needed > proposal->needed_count && !proposal->was_interrupted &&
-         mu_state_level(state) >= MU_FEATURE_WITHDRAW) ||
+         mu_state_level(state) >= MU_FEATURE_RULES_0_3) ||
         (needed < proposal->needed_count && mu_apply_may_complete(state))) {
         proposal->needed_count = needed;
     }
@@ -391,7 +391,7 @@ mu_apply_withdraw(struct mu_apply *apply, const struct mu_body_request *body)
     const char *request =
         mu_text_make(apply->scratch, "%llu", (unsigned long long)proposal->request);
 
-    if (mu_state_level(state) < MU_FEATURE_WITHDRAW || !state->is_quorate ||
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3 || !state->is_quorate ||
         !proposal->is_present || proposal->is_refused || proposal->is_jobs ||
         proposal->origin_incarnation != apply->sender_incarnation ||
         strcmp(request, body->name) != 0 || !mu_apply_may_complete(state)) {
@@ -438,7 +438,7 @@ proposal_commit(struct mu_apply *apply)
         return;
     }
     former =
-        mu_removed_list(apply->scratch, state->config, mu_state_level(state) >= MU_FEATURE_REMOTE);
+        mu_removed_list(apply->scratch, state->config, mu_state_level(state) >= MU_FEATURE_RULES_0_3);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {

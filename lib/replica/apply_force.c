@@ -131,7 +131,7 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body,
     struct mu_state *state = apply->state;
     struct mu_text_buffer confirmed;
 
-    if (mu_state_level(state) < MU_FEATURE_FORCE) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         mu_errbuf_set(err,
                       "cannot force a start: a member runs an older version of "
                       "musterd; upgrade it");

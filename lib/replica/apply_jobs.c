@@ -171,7 +171,7 @@ is_of_old_job(const struct mu_state *state, const struct mu_job_entry *entry)
     const struct mu_job_run *run = mu_job_table_find_run(&state->jobs, entry->number);
 
     return run && run->job + MU_JOBS_ENDED_MAX / 2 < state->jobs.next_job &&
-           mu_state_level(state) >= MU_FEATURE_JOB_OPTIONS;
+           mu_state_level(state) >= MU_FEATURE_RULES_0_3;
 }
 
 /* The sender gives a time only for an end that has had to wait. */
@@ -180,7 +180,7 @@ end_time_ms(const struct mu_state *state, const struct mu_job_entry *entry)
 {
     const struct mu_job_run *run = mu_job_table_find_run(&state->jobs, entry->number);
 
-    return run && mu_state_level(state) >= MU_FEATURE_JOB_END_TIME && entry->wall_ms > 0 &&
+    return run && mu_state_level(state) >= MU_FEATURE_RULES_0_3 && entry->wall_ms > 0 &&
                    entry->wall_ms >= run->granted_ms && entry->wall_ms < state->wall_ms
                ? entry->wall_ms
                : state->wall_ms;
@@ -203,7 +203,7 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
     struct mu_state *state = apply->state;
     size_t size_waiting = waiting_size(state);
 
-    if (mu_state_level(state) < MU_FEATURE_JOB_OPTIONS && has_options(body)) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3 && has_options(body)) {
         level_refuse(apply, body);
         return;
     }

@@ -511,7 +511,7 @@ mu_apply_links(struct mu_apply *apply, const struct mu_body_links *body)
     struct mu_state_member *member = mu_state_get_member(state, apply->sender_id);
 
     if (!member || member->incarnation != apply->sender_incarnation ||
-        mu_state_level(state) < MU_FEATURE_REMOTE) {
+        mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         return;
     }
     member->links_due_ms = state->time_ms + MU_REMOTES_HANG_MS;

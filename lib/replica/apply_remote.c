@@ -245,7 +245,7 @@ static bool
 is_obsolete(const struct mu_state *state, const struct mu_state_node *node)
 {
     return node->is_remote &&
-           (mu_state_level(state) < MU_FEATURE_REMOTE ||
+           (mu_state_level(state) < MU_FEATURE_RULES_0_3 ||
             (node->state == MU_NODE_STATE_DOWN && !mu_remotes_find_config(state, node)));
 }
 
@@ -303,7 +303,7 @@ rows_sync(struct mu_apply *apply, enum suspects suspects)
         struct mu_state_node *node;
 
         if (entry->kind != MU_NODE_REMOTE || entry->connection == MU_CONFIG_NONE ||
-            mu_state_level(state) < MU_FEATURE_REMOTE) {
+            mu_state_level(state) < MU_FEATURE_RULES_0_3) {
             continue;
         }
         node = mu_state_get_node(state, mu_state_remote_id(entry->name));
@@ -463,7 +463,7 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
     if (view->is_cold) {
         removed_restore(apply);
     }
-    if (mu_state_level(state) < MU_FEATURE_REMOTE) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         level_settle(state);
     }
 }

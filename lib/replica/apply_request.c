@@ -107,7 +107,7 @@ cannot_probe(const struct mu_state *state, const struct mu_state_node *node)
 {
     return mu_state_is_left_alone(node) || (node->is_remote && node->executor_id == 0) ||
            (node->state == MU_NODE_STATE_UNCLEAN &&
-            mu_state_level(state) >= MU_FEATURE_UNCLEAN_HISTORY);
+            mu_state_level(state) >= MU_FEATURE_RULES_0_3);
 }
 
 /* Forgets one resource on one node, so that it is looked at again; only its failure
@@ -175,7 +175,7 @@ is_known(const struct mu_state *state, const char *resource)
     if (mu_config_find_resource(state->config, resource) != MU_CONFIG_NONE) {
         return true;
     }
-    if (mu_state_level(state) < MU_FEATURE_CLEANUP_REMOVED) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         return false;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -306,7 +306,7 @@ cleanup_answer(const struct mu_state *state, const char *name, bool is_changed,
         const struct mu_state_node *node = &state->nodes[i];
 
         if ((!*name || strcmp(name, node->name) == 0) && node->state == MU_NODE_STATE_UNCLEAN &&
-            mu_state_level(state) >= MU_FEATURE_UNCLEAN_HISTORY) {
+            mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
             mu_errbuf_set(err,
                           "%s, except that the history of what might still run on node \"%s\" "
                           "is kept until that node is fenced",
@@ -575,7 +575,7 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
     row->status = MU_OP_STATUS_DONE;
     row->changed_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
     row->exit_reason = mu_state_text(state, "reported from outside");
-    if (mu_state_level(state) >= MU_FEATURE_FAIL_COUNTS) {
+    if (mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         mu_apply_count_failure(apply, found->id, key.op);
     }
     mu_apply_touch(apply);

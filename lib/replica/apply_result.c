@@ -132,7 +132,7 @@ row_write(struct mu_apply *apply, struct mu_state_history entry, enum mu_slot sl
 static bool
 may_lock(const struct mu_state *state, const char *resource)
 {
-    return mu_state_level(state) < MU_FEATURE_REMOVED_LOCK ||
+    return mu_state_level(state) < MU_FEATURE_RULES_0_3 ||
            mu_state_find_primitive(state->config, resource) != MU_CONFIG_NONE;
 }
 
@@ -234,7 +234,7 @@ is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop
                                           .op.resource = stop->op.resource,
                                           .slot = MU_SLOT_FAILURE});
 
-    if (mu_state_level(state) < MU_FEATURE_PRESUMED_STOP) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         return false;
     }
     if (last && mu_evidence_is_unproven(state, last)) {
@@ -391,7 +391,7 @@ mu_apply_reported_result(struct mu_apply *apply, const struct mu_body_result *bo
         if (is_from_executor(apply, apply->sender_id)) {
             mu_fence_lease_result(apply, body);
         }
-    } else if (is_from_executor(apply, node_id) || mu_state_level(state) < MU_FEATURE_EXECUTOR) {
+    } else if (is_from_executor(apply, node_id) || mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         mu_apply_result(apply, body);
     }
 }

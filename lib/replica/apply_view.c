@@ -19,7 +19,7 @@ bool
 mu_apply_may_rename(const struct mu_state *state, const char *name)
 {
     return *name && !mu_state_find_node_by_name(state, name) &&
-           mu_state_level(state) >= MU_FEATURE_RENAME;
+           mu_state_level(state) >= MU_FEATURE_RULES_0_3;
 }
 
 bool
@@ -236,13 +236,9 @@ others_doubt(struct mu_state *state)
 static void
 level_settle(struct mu_state *state)
 {
-    if (mu_state_level(state) < MU_FEATURE_FENCE_CAUSE) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         for (uint32_t i = 0; i < state->fences_count; i++) {
             state->fences[i].cause = "";
-        }
-    }
-    if (mu_state_level(state) < MU_FEATURE_LEASE) {
-        for (uint32_t i = 0; i < state->fences_count; i++) {
             state->fences[i].lease_attempt = 0;
             state->fences[i].lease_due_ms = 0;
             state->fences[i].is_by_lease = false;
@@ -266,7 +262,7 @@ proposal_interrupt(struct mu_state *state, const struct mu_body_view *view,
     }
     proposal->was_interrupted |=
         proposal->is_present && (stayed < proposal->asked_count || view->was_away ||
-                                 level_before < MU_FEATURE_WITHDRAW);
+                                 level_before < MU_FEATURE_RULES_0_3);
 }
 
 static void
@@ -337,7 +333,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         others_doubt(state);
     }
     level_settle(state);
-    if (mu_state_level(state) < MU_FEATURE_JOB_OPTIONS) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         mu_apply_jobs_downgrade(apply);
     }
     if (mu_state_level(state) < MU_FEATURE_WRITERS) {

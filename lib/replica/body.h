@@ -208,7 +208,7 @@ struct mu_body_request {
     bool is_all;
     int64_t wall_ms;
     int64_t delay_ms; /* ATTRIBUTE: it counts after that. */
-    uint32_t remote_id; /* The remote node that has sent it (MU_FEATURE_REMOTE); or 0. */
+    uint32_t remote_id; /* The remote node that has sent it; or 0. */
 };
 
 struct mu_body_jobs {

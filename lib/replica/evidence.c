@@ -143,7 +143,7 @@ mu_evidence_is_failure(const struct mu_state_history *row)
 void
 mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row)
 {
-    if (mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP) {
+    if (mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         row->exit_reason = mu_state_text(state, PRESUMED);
     }
 }
@@ -152,7 +152,7 @@ bool
 mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row)
 {
     return strcmp(row->exit_reason, PRESUMED) == 0 &&
-           mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP;
+           mu_state_level(state) >= MU_FEATURE_RULES_0_3;
 }
 
 bool
@@ -161,7 +161,7 @@ mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_hist
     return mu_evidence_is_presumed(state, row) ||
            (row->rc == MU_RC_NOT_INSTALLED &&
             (is_op(row, "start") || is_op(row, "monitor")) &&
-            mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP);
+            mu_state_level(state) >= MU_FEATURE_RULES_0_3);
 }
 
 bool
@@ -171,7 +171,7 @@ mu_evidence_has_former_agent(const struct mu_state *state,
     uint32_t primitive = mu_state_find_primitive(state->config, row->op.resource);
     const struct mu_config_resource *resource;
 
-    if (primitive == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_AGENT_CHANGE) {
+    if (primitive == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         return false;
     }
     resource = &state->config->resources[primitive];

@@ -86,7 +86,7 @@ attempt_hold(struct mu_apply *apply, struct mu_state_fence *fence)
                        fence->action, about.node);
     }
     fence->attempt++;
-    if (mu_state_level(apply->state) >= MU_FEATURE_LEASE) {
+    if (mu_state_level(apply->state) >= MU_FEATURE_RULES_0_3) {
         fence->lease_attempt++; /* A proof that is on its way is void. */
     }
     fence->state = MU_FENCE_PAUSING;
@@ -339,7 +339,7 @@ level_add(const struct mu_state *state, const struct mu_config_level *level,
         for (uint32_t i = 0; i < level->devices_count; i++) {
             const char *step_action = action;
             uint32_t device = mu_config_find_resource(config, level->devices[i]);
-            bool is_lease = mu_state_level(state) >= MU_FEATURE_LEASE &&
+            bool is_lease = mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
                             mu_lease_is_named(config, level->devices[i]);
 
             if (is_lease && (device == MU_CONFIG_NONE || !mu_lease_is_device(config, device))) {
@@ -363,7 +363,7 @@ level_works(const struct mu_state *state, const struct mu_config_level *level,
 {
     const struct mu_params_context context = device_of(state, MU_CONFIG_NONE);
 
-    return mu_state_level(state) >= MU_FEATURE_LEASE
+    return mu_state_level(state) >= MU_FEATURE_RULES_0_3
                ? mu_lease_level_works(arena, &context, level, target)
                : mu_device_level_works(arena, &context, level, target);
 }
@@ -416,7 +416,7 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
                           config->levels_count + 1);
     levels_count = levels_find(state, target, arena, levels);
     steps.has_topology = levels_count > 0;
-    has_lease = mu_state_level(state) >= MU_FEATURE_LEASE &&
+    has_lease = mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
                 mu_lease_knows(arena, &context, target->name, &lease_device);
     for (uint32_t i = 0; i < levels_count; i++) {
         if (level_works(state, levels[i], target->name, arena)) {
@@ -652,7 +652,7 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
         fence->action = "off";
     }
     fence->target_incarnation = target ? target->incarnation : 0;
-    if (mu_state_level(state) >= MU_FEATURE_FENCE_CAUSE) {
+    if (mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         fence->cause = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CAUSE));
     }
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
@@ -902,7 +902,7 @@ mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body)
 bool
 mu_fence_is_lease_result(const struct mu_state *state, const struct mu_body_result *body)
 {
-    return mu_state_level(state) >= MU_FEATURE_LEASE && (body->attempt & MU_FENCE_LEASE_ATTEMPT);
+    return mu_state_level(state) >= MU_FEATURE_RULES_0_3 && (body->attempt & MU_FENCE_LEASE_ATTEMPT);
 }
 
 void

@@ -11,7 +11,6 @@
 #include "model/rule.h"
 #include "model/series_name.h"
 #include "replica/apply.h"
-#include "replica/feature.h"
 #include "replica/fence_lease.h"
 #include "replica/job_scene.h"
 #include "replica/remotes.h"
@@ -168,8 +167,7 @@ node_obstacle(const struct making *making, const struct mu_state_node *node)
     if (mu_safety_is_said_of(making->state, node, "standby")) {
         return "node is in standby";
     }
-    if (!node->is_remote && mu_state_level(making->state) >= MU_FEATURE_LEASE &&
-        mu_fence_lease_status(node).state == MU_LEASE_LAPSED) {
+    if (!node->is_remote && mu_fence_lease_status(node).state == MU_LEASE_LAPSED) {
         return "node has no lease";
     }
     if (mu_safety_is_said_of(making->state, node, "maintenance")) {

@@ -212,7 +212,7 @@ presume(struct origin *origin, struct mu_state *state, const struct mu_state_nod
     bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
     struct mu_state_history *put;
 
-    if (mu_state_level(state) >= MU_FEATURE_PRESUMED_STOP && !is_held &&
+    if (mu_state_level(state) >= MU_FEATURE_RULES_0_3 && !is_held &&
         (last && last->rc == MU_RC_NOT_INSTALLED
              ? strcmp(last->agent.type, removed->type) == 0
              : is_undiscovered(origin, state, node, removed->resource))) {

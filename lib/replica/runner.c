@@ -363,7 +363,7 @@ flight_keep_agent(const struct mu_state *state, struct mu_pending_op *flight)
     const struct mu_state_history *last =
         mu_evidence_find_last(state, flight->node_id, flight->op.resource);
 
-    if (last && *last->agent.type && mu_state_level(state) >= MU_FEATURE_AGENT_CHANGE &&
+    if (last && *last->agent.type && mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
         (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE ||
          flight->task == MU_TASK_MIGRATE_TO)) {
         flight->agent = last->agent;

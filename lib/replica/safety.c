@@ -222,7 +222,7 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
     if (!config || primitive == MU_CONFIG_NONE) {
         return true;
     }
-    if (mu_state_level(state) < MU_FEATURE_REMOTE) {
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         return !config->resources[primitive].is_implied; /* Release 0.2 does not know of it. */
     }
     if (config->resources[primitive].remote_node != MU_CONFIG_NONE ||
@@ -915,7 +915,7 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_ARRIVAL && i < history->count; i++) {
+    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_RULES_0_3 && i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot == MU_SLOT_LAST && is_arriving(state, node, row->op.resource, row) &&

@@ -543,25 +543,17 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         mu_archive_bool(archive, &state->nodes[i].is_unheard);
     }
-    if (is_own || mu_state_level(state) >= MU_FEATURE_FENCE_CAUSE) {
+    if (is_own || mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         for (uint32_t i = 0; i < state->fences_count; i++) {
             mu_archive_text(archive, &state->fences[i].cause);
         }
-    }
-    if (is_own || mu_state_level(state) >= MU_FEATURE_FORCE) {
         mu_archive_bool(archive, &state->is_forced);
         mu_archive_span(archive, &state->proposal.kept);
         mu_archive_bool(archive, &state->proposal.was_interrupted);
-    }
-    if (is_own || mu_state_level(state) >= MU_FEATURE_LEASE) {
         for (uint32_t i = 0; i < state->fences_count; i++) {
             visit_fence_lease(archive, &state->fences[i]);
         }
-    }
-    if (is_own || mu_state_level(state) >= MU_FEATURE_REMOTE) {
         visit_remotes(archive, state);
-    }
-    if (is_own || mu_state_level(state) >= MU_FEATURE_UPDATE) {
         mu_update_visit(archive, &state->jobs.update);
     }
     /* A state without members has no level, and can be a recording of release 0.3. */
@@ -633,8 +625,6 @@ mu_state_encode(const struct mu_state *state, struct mu_arena *arena)
 {
     struct mu_state copy = *state;
 
-    /* The receiver would take a remote node for a voter. */
-    mu_assert(state->remotes_count == 0 || mu_state_level(state) >= MU_FEATURE_REMOTE);
     return state_write(&copy, arena);
 }
 

@@ -654,7 +654,6 @@ mu_state_make_status(const struct mu_state *state, struct mu_arena *arena)
         absent_nodes_fill(state->config, arena, status);
     }
     status->is_remote_fencing_paused = mu_remotes_count_unreachable(state).is_paused;
-    status->is_without_remote = mu_state_level(state) < MU_FEATURE_REMOTE;
     status->tickets = state->tickets;
     status->tickets_count = state->tickets_count;
     flights_fill(state, &order, arena, status);
@@ -690,7 +689,7 @@ mu_state_find_renamed(const struct mu_state *state, const struct mu_state_node *
     char id[16];
 
     if (config->nodes_count == 0 || mu_config_find_node(config, node->name) ||
-        mu_state_level(state) < MU_FEATURE_RENAME) {
+        mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         return NULL;
     }
     mu_text_format(id, sizeof(id), "%u", node->id);

@@ -10,7 +10,6 @@
 #include "sched/flight.h"
 #include "sched/history.h"
 #include "sched/implied.h"
-#include "sched/left_alone.h"
 #include "sched/location.h"
 #include "sched/migrate.h"
 #include "sched/node_state.h"
@@ -117,7 +116,6 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     groups_colocate(sched);
     mu_implied_run(sched);
     mu_change_run(sched);
-    mu_left_alone_run(sched);
 
     mu_place_run(sched);
     actions_make(sched);

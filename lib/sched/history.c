@@ -1283,10 +1283,6 @@ is_left_alone(const struct mu_sched *sched, const struct mu_status_resource *kno
 {
     uint32_t config = mu_config_find_resource(sched->config, known->id);
 
-    if (sched->status->is_without_remote) {
-        return mu_config_is_connection(known->provider, known->type) ||
-               mu_config_only_keeps(sched->config, known->id);
-    }
     return config != MU_CONFIG_NONE && !sched->by_config[config];
 }
 

@@ -380,7 +380,7 @@ mu_remote_conclude(struct mu_sched *sched)
         }
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (sched->nodes[i].is_remote && !sched->status->is_without_remote) {
+        if (sched->nodes[i].is_remote) {
             node_conclude(sched, &sched->nodes[i]);
         }
     }

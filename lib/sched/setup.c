@@ -94,7 +94,7 @@ nodes_make(struct mu_sched *sched)
         node->is_remote = node->config ? node->config->kind == MU_NODE_REMOTE
                                        : node->status->is_remote;
         node->is_live = node->is_remote && node->status->remote_state != MU_REMOTE_STATE_UNSET;
-        sched->has_remote |= node->is_remote && !status->is_without_remote;
+        sched->has_remote |= node->is_remote;
         (void)mu_index_add(&sched->nodes_by_name, node->name, i);
         utilization_read_node(sched, node);
         if (node->status->resources_count > sched->near_count) {
@@ -686,9 +686,6 @@ is_left_alone(const struct mu_sched *sched, uint32_t index)
     if (!top->is_only_kept) {
         return false;
     }
-    if (sched->status->is_without_remote) {
-        return true;
-    }
     /* A connection that cannot have a node: the configuration warns of it. */
     for (uint32_t i = index;
          i < config->resources_count && mu_config_outermost(config, i) == index; i++) {
@@ -700,23 +697,6 @@ is_left_alone(const struct mu_sched *sched, uint32_t index)
         }
     }
     return false;
-}
-
-/* What is kept but not run is said, not passed over in silence. */
-static void
-left_alone_warn(struct mu_sched *sched)
-{
-    for (uint32_t i = 0; i < sched->config->resources_count; i++) {
-        const struct mu_config_resource *one = &sched->config->resources[i];
-
-        if (one->is_only_kept && one->parent == MU_CONFIG_NONE) {
-            mu_explain_warn(sched,
-                            mu_text_make(sched->arena,
-                                         "%s \"%s\" is not started: a cluster node runs a release "
-                                         "without remote nodes and bundles; upgrade every node",
-                                         mu_names_resource_kind(one->kind), one->id));
-        }
-    }
 }
 
 /* Higher priority first, else in the order of the configuration. */
@@ -796,9 +776,6 @@ mu_setup_run(struct mu_sched *sched)
     unheeded_warn(sched);
     setup_warn_devices(sched);
     sched->known_warnings_count = (uint32_t)sched->warnings.count;
-    if (sched->status->is_without_remote) {
-        left_alone_warn(sched);
-    }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (config->resources[i].parent == MU_CONFIG_NONE && !is_left_alone(sched, i)) {
             top_make(sched, i);

@@ -131,11 +131,11 @@ add_unsupported(struct report *report)
             .what = "cluster",
             .text = mu_text_make(report->arena,
                                  "this node cannot join: musterd on %s is "
-                                 "older than release 0.2; the resources on "
+                                 "older than release 0.3; the resources on "
                                  "this node are not managed",
                                  report->sight->unsupported),
-            .next = "either install 0.2 on this node, restart musterd, and "
-                    "upgrade all nodes to 0.2 first, then to this version; or "
+            .next = "either install 0.3 on this node, restart musterd, and "
+                    "upgrade all nodes to 0.3 first, then to this version; or "
                     "restart all nodes with this version in maintenance mode, "
                     "which leaves the resources running; stopping musterd on "
                     "this node can get the node fenced; see ROLLING UPGRADE in "

@@ -205,7 +205,7 @@ mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
 
     if (!has_schedule(after) ||
         mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
-        mu_schedule_config_check_change(&reader, config, NULL, false) == 0) {
+        mu_schedule_config_check_change(&reader, config, NULL) == 0) {
         return NULL;
     }
     if (mu_doc_parse(before, &doc, NULL) < 0 ||
@@ -213,7 +213,7 @@ mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
         former = NULL;
     }
     mu_doc_free(doc);
-    return mu_schedule_config_check_change(&reader, config, former, false) < 0
+    return mu_schedule_config_check_change(&reader, config, former) < 0
                ? mu_arena_strdup(&tool->arena, err.text)
                : NULL;
 }

@@ -8,7 +8,6 @@
 #include "drill/json.h"
 #include "drill/results.h"
 #include "model/override.h"
-#include "replica/feature.h"
 #include "show/show.h"
 #include "sys/clock.h"
 #include "tools/common/client.h"
@@ -295,10 +294,6 @@ drill_prepare(struct drill *drill)
 
     if (code) {
         return code;
-    }
-    if (mu_state_level(state) < MU_FEATURE_DRILL) {
-        return mu_tool_fail(tool, "cannot run a drill: a node runs a version before 0.3; upgrade "
-                                  "all nodes, or run \"muster check\"");
     }
     drill->overrides = mu_override_list(&tool->arena, drill->snapshot->config);
     drill->is_active = mu_arena_new(&tool->arena, bool, status->nodes_count + 1);

@@ -62,7 +62,7 @@ request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
     int r = mu_job_request_read(request, &own, &tool->arena, &entry, &err);
 
     if (r == 0) {
-        r = mu_job_request_admit(state, &own, &tool->arena, &entry, &err);
+        r = mu_job_request_admit(state, &own, &entry, &err);
     }
     if (r < 0) {
         return mu_tool_fail(tool, "%s", err.text);

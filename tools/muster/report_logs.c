@@ -270,9 +270,6 @@ peer_collect(struct mu_report_archive *report, const json_t *machine, size_t siz
                     mu_field_is_true(machine, "member") ? "the node did not respond"
                                                         : "the node is offline",
                     "retry later, or run \"muster report --local\" on that node");
-    } else if (!mu_field_is_true(facts, "exports_logs")) {
-        missing_add(report, node, "the node runs a release before 0.3",
-                    "run \"muster report\" on that node");
     } else if (strpbrk(node, "/ ") || node[0] == '.') {
         missing_add(report, node, "the node's name is not a valid directory name",
                     "run \"muster report --local\" on that node");

@@ -143,38 +143,8 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent,
     return code ? -EIO : 0;
 }
 
-static bool
-is_old(const json_t *machine)
-{
-    const json_t *facts = json_object_get(machine, "facts");
-
-    return json_is_object(facts) && !mu_field_is_true(facts, "retires");
-}
-
-/* Whether a member other than 'absent' has release 0.2. */
-static bool
-has_old_member(const json_t *machines, const char *absent,
-               struct mu_errbuf *err)
-{
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(machines, i, one)
-    {
-        if (is_old(one) && !(absent && mu_field_is(one, "node", absent))) {
-            mu_errbuf_set(err,
-                          "node \"%s\" runs an older version of Muster that "
-                          "does not support this command; upgrade it first",
-                          mu_field_text(one, "node"));
-            return true;
-        }
-    }
-    return false;
-}
-
 int
-mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
-                         bool *ret_retires, struct mu_errbuf *err)
+mu_setup_members_dismiss(struct mu_tool *tool, const char *name, struct mu_errbuf *err)
 {
     json_t *machines = NULL;
     json_t *wish = json_pack("{s:s}", "leave", name);
@@ -183,7 +153,6 @@ mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
 
     mu_errbuf_set(err, "musterd on this node is not responding");
     error = code || has_problem(machines, NULL, err) ? -EIO : 0;
-    *ret_retires = !is_old(mu_field_find(machines, "node", name));
     json_decref(machines);
     json_decref(wish);
     return error;
@@ -198,7 +167,6 @@ mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err)
 
     mu_errbuf_set(err, "musterd on this node cannot reach the other nodes");
     is_able = ask(tool, test, &machines) == MU_TOOL_OK &&
-              !has_old_member(machines, NULL, err) &&
               !has_problem(machines, NULL, err);
     json_decref(machines);
     json_decref(test);
@@ -220,21 +188,15 @@ mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
     return code;
 }
 
-/* Has every member change its file. Release 0.2 would make another file of one
- * that is not plain. */
+/* Has every member change its file. */
 static int
 files_change(struct mu_tool *tool, const struct mu_setup_members_change *change,
              struct mu_errbuf *err)
 {
     json_t *machines = NULL;
-    char *text;
-    size_t size;
-    bool is_plain = mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0 &&
-                    mu_ringconf_is_plain(&tool->arena, text);
     bool is_done = ask(tool, change->change, &machines) == MU_TOOL_OK &&
                    json_array_size(machines) > 0 &&
-                   !has_problem(machines, change->absent, err) &&
-                   (is_plain || !has_old_member(machines, change->absent, err));
+                   !has_problem(machines, change->absent, err);
 
     json_decref(machines);
     return is_done ? 0 : -EIO;

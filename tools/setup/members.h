@@ -22,11 +22,9 @@ json_t *mu_setup_members_add(const struct mu_ringconf_node *node,
 /* Returns the change that takes 'name' out. */
 json_t *mu_setup_members_remove(const char *name);
 
-/* Has the node 'name' destroy itself. '*ret_retires' is false if it has release
- * 0.2, which only stops its services. 0, or -EIO with a sentence. */
+/* Has the node 'name' destroy itself. 0, or -EIO with a sentence. */
 MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool,
-                                          const char *name, bool *ret_retires,
-                                          struct mu_errbuf *err);
+                                          const char *name, struct mu_errbuf *err);
 
 /* Checks that all members can stop at once. 0, or -EIO with a sentence. */
 MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool,

@@ -27,7 +27,6 @@ struct removal {
     bool is_moving;                      /* --move */
     uint32_t id; /* Corosync's, which the file need not state. */
     bool is_online;
-    bool is_retired; /* The node has destroyed itself. */
 };
 
 /* Whether it can go; says why not. */
@@ -164,8 +163,7 @@ node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
     if (!removal->is_online) {
         return ring_leave(tool, removal, err);
     }
-    if (mu_setup_members_dismiss(tool, removal->name, &removal->is_retired,
-                                 err)) {
+    if (mu_setup_members_dismiss(tool, removal->name, err)) {
         return -EIO;
     }
     if (!wait_until(tool, LEAVE_MS, is_gone, removal->name)) {
@@ -260,7 +258,7 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     }
     mu_output_format("Node \"%s\" was removed from the cluster.\n", name);
     mu_output_line(
-        removal->is_retired
+        removal->is_online
             ? "The removed node is stopping Corosync and archiving its state, "
               "corosync.conf and key."
             : "The node still has the cluster's state, corosync.conf and key. "
