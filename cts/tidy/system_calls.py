@@ -33,6 +33,8 @@ RULES = {
     "blocking": Rule(calls(r"mu_nss_\w+"), ("lib/sys/nss.", "lib/client/act_as.c", "tools/",
                                             "agents/", "daemon/web/"),
                      "musterd must not wait for the name service; use sys/passwd.h"),
+    "threads": Rule(calls("pthread_create|thrd_create"), ("lib/sys/thread.c",),
+                    "use sys/worker.h, or sys/thread.h for a thread that never ends"),
     "frames": Rule(calls(r"mu_frame_\w+"),
                    ("lib/sys/frame.", "lib/client/connection.c", "daemon/api/"),
                    "use client/connection.h"),

@@ -7,19 +7,17 @@
 #include <corosync/cmap.h>
 #include <corosync/votequorum.h>
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/corosync/ring_map.h"
-#include "sys/clock.h"
+#include "sys/worker.h"
 
 /* Everything else of the daemon waits as long. */
-enum { SECOND_NS = 1000000000, ANSWER_NS_MAX = 200000000 };
+enum { ANSWER_MS_MAX = 200 };
 
 /* Null: Corosync does not say. */
 typedef json_t *question_function(uint32_t node_id);
@@ -27,10 +25,9 @@ typedef json_t *question_function(uint32_t node_id);
 /* Corosync may stand still, and whoever asks it then waits until it goes on: a thread of
  * its own does. */
 struct mu_ring_facts {
-    pthread_mutex_t lock; /* Of what follows. */
-    pthread_cond_t answered;
-    bool is_asking;
-    question_function *question; /* These two do not change meanwhile. */
+    struct mu_worker_item work;
+    struct mu_worker *worker; /* While it is busy, it owns the answer. */
+    question_function *question;
     uint32_t node_id;
     json_t *answer;
 };
@@ -255,95 +252,59 @@ reach_ask(uint32_t node_id)
 
 /* ---- Whoever may have to wait ------------------------------------------------------- */
 
-static void *
-ask_run(void *user)
+static void
+ask_run(struct mu_worker_item *work)
 {
-    struct mu_ring_facts *facts = user;
-    json_t *answer = facts->question(facts->node_id);
+    struct mu_ring_facts *facts = (struct mu_ring_facts *)work;
 
-    (void)pthread_mutex_lock(&facts->lock);
-    json_decref(facts->answer);
-    facts->answer = answer;
-    facts->is_asking = false;
-    (void)pthread_cond_signal(&facts->answered);
-    (void)pthread_mutex_unlock(&facts->lock);
-    return NULL;
+    facts->answer = facts->question(facts->node_id);
 }
 
 /* Begins to ask, unless the last question is still open. */
 static void
 ask_begin(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
 {
-    pthread_t thread;
-
-    if (facts->is_asking) {
-        return;
+    if (mu_worker_wait(facts->worker, 0)) {
+        json_decref(facts->answer); /* It came too late for the last one who asked. */
+        facts->answer = NULL;
+        facts->question = question;
+        facts->node_id = node_id;
+        (void)mu_worker_add(facts->worker, &facts->work);
     }
-    json_decref(facts->answer); /* It came too late for the last one who asked. */
-    facts->answer = NULL;
-    facts->question = question;
-    facts->node_id = node_id;
-    facts->is_asking = true;
-    if (pthread_create(&thread, NULL, ask_run, facts) != 0) {
-        facts->is_asking = false;
-        return;
-    }
-    (void)pthread_detach(thread);
 }
 
 struct mu_ring_facts *
 mu_ring_facts_new(void)
 {
     struct mu_ring_facts *facts = calloc(1, sizeof(*facts));
-    pthread_condattr_t attributes;
 
     mu_assert(facts);
-    (void)pthread_mutex_init(&facts->lock, NULL);
-    (void)pthread_condattr_init(&attributes);
-    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&facts->answered, &attributes);
-    (void)pthread_condattr_destroy(&attributes);
+    facts->work.run = ask_run;
+    facts->worker =
+        mu_worker_new(&(struct mu_worker_config){.is_on_demand = true, .has_large_stack = true});
+    mu_assert(facts->worker);
     return facts;
 }
 
 void
 mu_ring_facts_free(struct mu_ring_facts *facts)
 {
-    bool is_asking;
-
-    if (!facts) {
-        return;
+    if (facts && mu_worker_free(facts->worker, 0)) {
+        json_decref(facts->answer);
+        free(facts);
     }
-    (void)pthread_mutex_lock(&facts->lock);
-    is_asking = facts->is_asking;
-    (void)pthread_mutex_unlock(&facts->lock);
-    if (is_asking) {
-        return; /* The thread ends with the process, and needs it until then. */
-    }
-    json_decref(facts->answer);
-    (void)pthread_cond_destroy(&facts->answered);
-    (void)pthread_mutex_destroy(&facts->lock);
-    free(facts);
 }
 
 static json_t *
 answer_await(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
 {
-    const struct timespec deadline =
-        mu_clock_timespec(mu_clock_monotonic_us() + ANSWER_NS_MAX / 1000);
     json_t *answer = NULL;
-    int error = 0;
 
-    (void)pthread_mutex_lock(&facts->lock);
     ask_begin(facts, question, node_id);
-    while (facts->is_asking && error == 0) {
-        error = pthread_cond_timedwait(&facts->answered, &facts->lock, &deadline);
-    }
-    if (!facts->is_asking && facts->question == question) {
+    if (mu_worker_wait(facts->worker, ANSWER_MS_MAX) && facts->question == question) {
         answer = facts->answer;
         facts->answer = NULL;
     }
-    (void)pthread_mutex_unlock(&facts->lock);
     return answer;
 }
 

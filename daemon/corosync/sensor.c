@@ -324,7 +324,7 @@ mu_sensor_new(struct mu_loop *loop, const char *directory,
             ? errno
             : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_ready, sensor);
     if (!error) {
-        error = -mu_thread_start(thread_run, sensor);
+        error = -mu_thread_start(thread_run, sensor, MU_THREAD_STACK_NORMAL);
         if (!error) {
             return sensor;
         }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/guard/worker.h"
 
-#include <pthread.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "base/panic.h"
 #include "sys/clock.h"
+#include "sys/thread.h"
 
-enum { STACK_SIZE = 256 << 10, PAUSE_US = 1000 };
+enum { PAUSE_US = 1000 };
 
 int
 mu_guardd_worker_fd(void)
@@ -45,18 +45,8 @@ thread_run(void *context)
 static bool
 thread_make(struct mu_guardd_worker *worker)
 {
-    pthread_attr_t attributes;
-    pthread_t thread;
-    bool is_made;
-
-    if (sem_init(&worker->started, 0, 0) < 0 || pthread_attr_init(&attributes) != 0) {
-        return false;
-    }
-    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
-    (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-    is_made = pthread_create(&thread, &attributes, thread_run, worker) == 0;
-    (void)pthread_attr_destroy(&attributes);
-    return is_made;
+    return sem_init(&worker->started, 0, 0) == 0 &&
+           mu_thread_start(thread_run, worker, MU_THREAD_STACK_SMALL) == 0;
 }
 
 void

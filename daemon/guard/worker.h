@@ -3,6 +3,7 @@
 #define MU_DAEMON_GUARD_WORKER_H
 
 /* Worker: runs a function that can block on a thread of its own, one call at a time.
+ * Unlike sys/worker.h it takes no lock and needs no event loop, as the guard requires.
  *
  * Invariant: from start until take, the context belongs to the thread. */
 

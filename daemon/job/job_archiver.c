@@ -6,14 +6,15 @@
 #include <string.h>
 
 #include "daemon/job/job_archive.h"
-#include "daemon/job/job_worker.h"
 #include "job/finish.h"
 #include "replica/state.h"
 #include "show/job_row.h"
 #include "sys/clock.h"
 #include "sys/log.h"
+#include "sys/worker.h"
 
 enum {
+    CLOSE_MS = 2000,
     FLUSH_MS = 500,
     COPY_MS = 20,          /* Between two slices of the job table, */
     COPY_COUNT = 50,       /* of so many jobs: a node that joins has more urgent work. */
@@ -27,7 +28,7 @@ enum {
 
 /* One piece of work for the thread. */
 struct task {
-    struct mu_job_work work;
+    struct mu_worker_item work;
     struct mu_job_archiver *archiver; /* The thread reads only its 'directory'. */
     struct mu_arena arena;
     struct mu_job_results_list list;
@@ -49,7 +50,7 @@ struct task {
 struct mu_job_archiver {
     const struct mu_core *core;
     char *directory;
-    struct mu_job_worker *worker;
+    struct mu_worker *worker;
     struct task *collected; /* Not given to the thread yet; or null. */
     struct mu_loop_timer flush;
     struct mu_loop_timer copy;
@@ -71,13 +72,13 @@ timer_arm_in(struct mu_loop_timer *timer, int64_t delay_ms)
 }
 
 static struct task *
-task_new(struct mu_job_archiver *archiver, void (*run)(struct mu_job_work *),
-         void (*finish)(struct mu_job_work *))
+task_new(struct mu_job_archiver *archiver, void (*run)(struct mu_worker_item *),
+         void (*finish)(struct mu_worker_item *))
 {
     struct task *task = calloc(1, sizeof(*task));
 
     if (task) {
-        task->work = (struct mu_job_work){.run = run, .finish = finish};
+        task->work = (struct mu_worker_item){.run = run, .finish = finish};
         task->archiver = archiver;
         mu_arena_init(&task->arena, ARENA_SIZE_MAX);
     }
@@ -106,7 +107,7 @@ error_report(struct mu_job_archiver *archiver, int error)
 }
 
 static void
-write_run(struct mu_job_work *work)
+write_run(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
     const char *directory = task->archiver->directory;
@@ -121,7 +122,7 @@ write_run(struct mu_job_work *work)
 }
 
 static void
-write_finish(struct mu_job_work *work)
+write_finish(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
     struct mu_job_archiver *archiver = task->archiver;
@@ -148,7 +149,7 @@ on_flush(void *user)
         task_free(task);
     } else if (task) {
         archiver->pending_size += task->arena.used;
-        mu_job_worker_add(archiver->worker, &task->work);
+        mu_worker_add(archiver->worker, &task->work);
     }
 }
 
@@ -255,7 +256,7 @@ mu_job_archiver_changed(struct mu_job_archiver *archiver)
 /* ---- Reading -------------------------------------------------------------------------- */
 
 static void
-read_run(struct mu_job_work *work)
+read_run(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
     const struct mu_job_results_query *query = &task->query;
@@ -272,7 +273,7 @@ read_run(struct mu_job_work *work)
 }
 
 static void
-read_finish(struct mu_job_work *work)
+read_finish(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
 
@@ -296,14 +297,14 @@ mu_job_archiver_read(struct mu_job_archiver *archiver, const struct mu_job_resul
     task->user = user;
     archiver->reads_count++;
     on_flush(archiver);
-    mu_job_worker_add(archiver->worker, &task->work);
+    mu_worker_add(archiver->worker, &task->work);
     return true;
 }
 
 /* ---- Tidying -------------------------------------------------------------------------- */
 
 static void
-tidy_run(struct mu_job_work *work)
+tidy_run(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
 
@@ -312,7 +313,7 @@ tidy_run(struct mu_job_work *work)
 }
 
 static void
-tidy_finish(struct mu_job_work *work)
+tidy_finish(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
 
@@ -346,7 +347,7 @@ on_tidy(void *user)
         .now_s = mu_clock_wall_ms() / 1000, .live = live, .live_count = jobs->jobs_count};
     archiver->is_tidying = true;
     archiver->written = 0;
-    mu_job_worker_add(archiver->worker, &task->work);
+    mu_worker_add(archiver->worker, &task->work);
 }
 
 struct mu_job_archiver *
@@ -359,7 +360,8 @@ mu_job_archiver_new(struct mu_loop *loop, const struct mu_core *core, const char
     }
     archiver->core = core;
     archiver->directory = strdup(directory);
-    archiver->worker = archiver->directory ? mu_job_worker_new(loop) : NULL;
+    archiver->worker =
+        archiver->directory ? mu_worker_new(&(struct mu_worker_config){.loop = loop}) : NULL;
     if (!archiver->worker) {
         free(archiver->directory);
         free(archiver);
@@ -382,7 +384,7 @@ mu_job_archiver_free(struct mu_job_archiver *archiver)
     }
     on_flush(archiver);
     archiver->is_closing = true;
-    has_stopped = mu_job_worker_free(archiver->worker);
+    has_stopped = mu_worker_free(archiver->worker, CLOSE_MS);
     mu_loop_timer_disarm(&archiver->copy);
     mu_loop_timer_disarm(&archiver->tidy);
     if (has_stopped) {

@@ -89,7 +89,7 @@ lookup_start(struct mu_resolver *resolver, const struct mu_resolver_host *host)
     *lookup = (struct lookup){.host = *host,
                               .index = mu_index_find(&resolver->index, host->name),
                               .fd = fcntl(resolver->fds[1], F_DUPFD_CLOEXEC, 0)};
-    if (lookup->fd >= 0 && mu_thread_start(lookup_run, lookup) == 0) {
+    if (lookup->fd >= 0 && mu_thread_start(lookup_run, lookup, MU_THREAD_STACK_NORMAL) == 0) {
         resolver->threads_count++;
         return true;
     }

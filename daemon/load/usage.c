@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/load/usage.h"
 
-#include <errno.h>
-#include <poll.h>
-#include <stdatomic.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 #include "base/panic.h"
 #include "daemon/load/census.h"
 #include "daemon/load/history_file.h"
 #include "load/meter.h"
 #include "sys/clock.h"
-#include "sys/thread.h"
+#include "sys/worker.h"
 
 enum { STORE_MS = 60 * 60 * 1000 };
 
@@ -30,10 +25,11 @@ struct round {
 };
 
 struct mu_load_usage {
+    struct mu_worker_item work;
     struct mu_load_usage_config config;
-    int ready_fd; /* From the thread to the loop. */
+    struct mu_worker *worker;
     bool is_busy;
-    atomic_int references; /* The loop's, and that of a thread. */
+    bool is_closing;
 
     /* These belong to the thread while it runs. */
     struct mu_load_census census;
@@ -43,19 +39,6 @@ struct mu_load_usage {
     int64_t smooth_ms;
     bool is_incomplete;
 };
-
-static void
-usage_release(struct mu_load_usage *usage)
-{
-    if (atomic_fetch_sub(&usage->references, 1) == 1) {
-        (void)close(usage->ready_fd);
-        mu_load_history_file_close(&usage->file);
-        mu_load_census_done(&usage->census);
-        mu_arena_done(&usage->last.arena);
-        mu_arena_done(&usage->next.arena);
-        free(usage);
-    }
-}
 
 /* ---- In the thread ------------------------------------------------------------------- */
 
@@ -86,10 +69,10 @@ resource_measure(struct mu_load_usage *usage, uint32_t index, const struct mu_lo
     }
 }
 
-static void *
-thread_run(void *user)
+static void
+round_run(struct mu_worker_item *work)
 {
-    struct mu_load_usage *usage = user;
+    struct mu_load_usage *usage = (struct mu_load_usage *)work;
     struct round *next = &usage->next;
     uint32_t count = next->targets.count;
     struct mu_load_tally *tallies = mu_arena_new(&next->arena, struct mu_load_tally, count + 1);
@@ -113,21 +96,16 @@ thread_run(void *user)
     mu_arena_done(&usage->last.arena);
     usage->last = *next;
     mu_arena_init(&next->arena, ARENA_SIZE_MAX);
-    (void)eventfd_write(usage->ready_fd, 1);
-    usage_release(usage);
-    return NULL;
 }
 
 /* ---- In the loop --------------------------------------------------------------------- */
 
 static void
-on_ready(void *user, int fd, int events)
+round_finish(struct mu_worker_item *work)
 {
-    struct mu_load_usage *usage = user;
-    eventfd_t count;
+    struct mu_load_usage *usage = (struct mu_load_usage *)work;
 
-    (void)events;
-    if (eventfd_read(fd, &count) == 0) {
+    if (!usage->is_closing) {
         usage->is_busy = false;
         usage->config.done(usage->config.user,
                            &(struct mu_load_usage_result){
@@ -149,11 +127,7 @@ mu_load_usage_start(struct mu_load_usage *usage, const struct mu_load_targets *t
     usage->next.targets = mu_load_targets_copy(targets, &usage->next.arena);
     usage->next.targets_sum = targets_sum;
     usage->smooth_ms = smooth_ms;
-    (void)atomic_fetch_add(&usage->references, 1);
-    usage->is_busy = mu_thread_start(thread_run, usage) == 0;
-    if (!usage->is_busy) {
-        (void)atomic_fetch_sub(&usage->references, 1);
-    }
+    usage->is_busy = mu_worker_add(usage->worker, &usage->work);
     return usage->is_busy;
 }
 
@@ -161,36 +135,37 @@ struct mu_load_usage *
 mu_load_usage_new(const struct mu_load_usage_config *config)
 {
     struct mu_load_usage *usage = calloc(1, sizeof(*usage));
-    int error;
 
     mu_assert(usage);
     usage->config = *config;
-    atomic_init(&usage->references, 1);
+    usage->work = (struct mu_worker_item){.run = round_run, .finish = round_finish};
+    usage->worker =
+        mu_worker_new(&(struct mu_worker_config){.loop = config->loop, .is_on_demand = true});
+    if (!usage->worker) {
+        free(usage);
+        return NULL;
+    }
     mu_load_census_init(&usage->census, "/proc");
     mu_load_history_file_open(&usage->file, config->state_directory);
     mu_arena_init(&usage->last.arena, ARENA_SIZE_MAX);
     mu_arena_init(&usage->next.arena, ARENA_SIZE_MAX);
     usage->store_due = mu_instant_after(mu_clock_now(), STORE_MS);
-    usage->ready_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    error = usage->ready_fd < 0
-                ? errno
-                : -mu_loop_fd_add(config->loop, usage->ready_fd, POLLIN, on_ready, usage);
-    if (error) {
-        usage_release(usage);
-        errno = error;
-        return NULL;
-    }
     return usage;
 }
 
 void
 mu_load_usage_free(struct mu_load_usage *usage)
 {
-    if (usage) {
-        mu_loop_fd_remove(usage->config.loop, usage->ready_fd);
-        if (atomic_load(&usage->references) == 1) {
-            mu_load_history_file_store(&usage->file);
-        }
-        usage_release(usage);
+    if (!usage) {
+        return;
+    }
+    usage->is_closing = true;
+    if (mu_worker_free(usage->worker, usage->is_busy ? 0 : MU_WORKER_NO_TIMEOUT)) {
+        mu_load_history_file_store(&usage->file);
+        mu_load_history_file_close(&usage->file);
+        mu_load_census_done(&usage->census);
+        mu_arena_done(&usage->last.arena);
+        mu_arena_done(&usage->next.arena);
+        free(usage);
     }
 }

@@ -3,22 +3,21 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
-#include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h> /* renameat */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "sys/clock.h"
+#include "sys/atomic_file.h"
+#include "sys/worker.h"
 
 enum {
     FILE_SIZE_MAX = 1 << 20,  /* Then it becomes the older one. */
     WAITING_SIZE_MAX = 1 << 20,
-    CLOSE_S = 1,
+    CLOSE_MS = 1000,
 };
 
 static const char newer_name[] = "history";
@@ -28,12 +27,15 @@ struct mu_event_log {
     int folder_fd;
     int fd;       /* Of the newer file; -1: it could not be opened. */
     bool is_torn; /* It does not end with a line's end. */
-    pthread_t thread;
-    pthread_mutex_t mutex; /* Guards what follows. */
-    pthread_cond_t wakeup;
-    char *waiting; /* On the heap. */
-    size_t waiting_size;
-    bool is_closing;
+    struct mu_worker *worker;
+    atomic_size_t waiting_size;
+};
+
+struct line {
+    struct mu_worker_item work;
+    struct mu_event_log *journal;
+    size_t size;
+    unsigned char text[];
 };
 
 /* A file that is not there has no lines. */
@@ -81,7 +83,7 @@ file_open(struct mu_event_log *journal)
 
 /* What a full disk does not take is missing; the line after it is whole. */
 static void
-write_lines(struct mu_event_log *journal, const char *lines, size_t size)
+file_append(struct mu_event_log *journal, struct mu_span line)
 {
     struct stat about;
 
@@ -102,60 +104,17 @@ write_lines(struct mu_event_log *journal, const char *lines, size_t size)
     if (journal->is_torn && write(journal->fd, "\n", 1) != 1) {
         return;
     }
-    journal->is_torn = false;
-    while (size > 0) {
-        ssize_t part = write(journal->fd, lines, size);
-
-        if (part < 0 && errno == EINTR) {
-            continue;
-        }
-        if (part <= 0) {
-            journal->is_torn = true;
-            return;
-        }
-        lines += part;
-        size -= (size_t)part;
-    }
+    journal->is_torn = mu_atomic_file_write_all(journal->fd, line) < 0;
 }
 
-static void *
-write_all(void *user)
+static void
+line_write(struct mu_worker_item *work)
 {
-    struct mu_event_log *journal = user;
+    struct line *line = (struct line *)work;
 
-    (void)pthread_mutex_lock(&journal->mutex);
-    while (journal->waiting || !journal->is_closing) {
-        char *lines = journal->waiting;
-        size_t size = journal->waiting_size;
-
-        if (!lines) {
-            (void)pthread_cond_wait(&journal->wakeup, &journal->mutex);
-            continue;
-        }
-        journal->waiting = NULL;
-        journal->waiting_size = 0;
-        (void)pthread_mutex_unlock(&journal->mutex);
-        write_lines(journal, lines, size);
-        free(lines);
-        (void)pthread_mutex_lock(&journal->mutex);
-    }
-    (void)pthread_mutex_unlock(&journal->mutex);
-    return NULL;
-}
-
-static int
-thread_start(struct mu_event_log *journal)
-{
-    sigset_t all;
-    sigset_t before;
-    int error;
-
-    /* Signals are for the loop. */
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    error = -pthread_create(&journal->thread, NULL, write_all, journal);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return error;
+    line->journal->waiting_size -= line->size;
+    file_append(line->journal, (struct mu_span){line->text, line->size});
+    free(line);
 }
 
 static void
@@ -167,9 +126,6 @@ journal_free(struct mu_event_log *journal)
     if (journal->folder_fd >= 0) {
         (void)close(journal->folder_fd);
     }
-    (void)pthread_mutex_destroy(&journal->mutex);
-    (void)pthread_cond_destroy(&journal->wakeup);
-    free(journal->waiting);
     free(journal);
 }
 
@@ -193,10 +149,9 @@ mu_event_log_open(const char *folder, mu_event_log_function *function, void *use
         error = read_file(journal->folder_fd, newer_name, function, user,
                           &journal->is_torn);
     }
-    (void)pthread_mutex_init(&journal->mutex, NULL);
-    (void)pthread_cond_init(&journal->wakeup, NULL);
     if (!error) {
-        error = thread_start(journal);
+        journal->worker = mu_worker_new(&(struct mu_worker_config){0});
+        error = journal->worker ? 0 : -errno;
     }
     if (error) {
         journal_free(journal);
@@ -209,40 +164,22 @@ mu_event_log_open(const char *folder, mu_event_log_function *function, void *use
 void
 mu_event_log_add(struct mu_event_log *journal, const char *line, size_t size)
 {
-    char *waiting;
+    bool fits = journal && size > 0 && size < WAITING_SIZE_MAX - journal->waiting_size;
+    struct line *copy = fits ? malloc(sizeof(*copy) + size + 1) : NULL;
 
-    if (!journal || size == 0) {
-        return;
+    if (copy) {
+        *copy = (struct line){.work.run = line_write, .journal = journal, .size = size + 1};
+        memcpy(copy->text, line, size);
+        copy->text[size] = '\n';
+        journal->waiting_size += copy->size;
+        mu_worker_add(journal->worker, &copy->work);
     }
-    (void)pthread_mutex_lock(&journal->mutex);
-    if (size < WAITING_SIZE_MAX - journal->waiting_size) {
-        waiting = realloc(journal->waiting, journal->waiting_size + size + 1);
-        if (waiting) {
-            memcpy(waiting + journal->waiting_size, line, size);
-            waiting[journal->waiting_size + size] = '\n';
-            journal->waiting = waiting;
-            journal->waiting_size += size + 1;
-        }
-    }
-    (void)pthread_cond_signal(&journal->wakeup);
-    (void)pthread_mutex_unlock(&journal->mutex);
 }
 
 void
 mu_event_log_close(struct mu_event_log *journal)
 {
-    struct timespec deadline;
-
-    if (!journal) {
-        return;
-    }
-    (void)pthread_mutex_lock(&journal->mutex);
-    journal->is_closing = true;
-    (void)pthread_cond_signal(&journal->wakeup);
-    (void)pthread_mutex_unlock(&journal->mutex);
-    deadline = mu_clock_timespec(mu_clock_wall_ms() * 1000);
-    deadline.tv_sec += CLOSE_S;
-    if (pthread_timedjoin_np(journal->thread, NULL, &deadline) == 0) {
-        journal_free(journal); /* Else the thread still uses it. */
+    if (journal && mu_worker_free(journal->worker, CLOSE_MS)) {
+        journal_free(journal);
     }
 }

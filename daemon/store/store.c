@@ -4,13 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <poll.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,6 +17,7 @@
 #include "daemon/store/store_journal.h"
 #include "sys/clock.h"
 #include "sys/log.h"
+#include "sys/worker.h"
 
 /* Each record holds the log of revisions; older ones are there for the case
  * that the newest is damaged. */
@@ -32,13 +29,15 @@ static const char damaged_name[] = "damaged";
 
 /* What came of a job; made before, so that it cannot fail to be given. */
 struct answer {
-    struct answer *next;
+    struct mu_worker_item work;
+    struct mu_store *store;
     struct mu_event_stored stored;
 };
 
 /* One thing to write. */
 struct job {
-    struct job *next;
+    struct mu_worker_item work;
+    struct mu_store *store;
     struct answer *answer; /* Owned until it is given. */
     enum mu_persist_type type;
     char revision[MU_STORE_REVISION_SIZE];
@@ -63,15 +62,7 @@ struct mu_store {
     struct mu_store_bytes newest; /* Configuration as loaded. */
     struct mu_span *steps;        /* Likewise, each from malloc(). */
     uint32_t steps_count;
-    int event_fd;                 /* Worker to loop: look at 'done'. */
-    bool has_thread;
-    pthread_t thread;
-    pthread_mutex_t mutex; /* Guards what follows. */
-    pthread_cond_t wakeup;
-    struct job *todo; /* Oldest first; owned, as is the next. */
-    struct job **todo_end;
-    struct answer *done; /* Oldest first. */
-    struct answer **done_end;
+    struct mu_worker *worker;
     bool is_closing;
 };
 
@@ -146,44 +137,23 @@ out:
 }
 
 static void
-on_event(void *user, int fd, int events)
+answer_finish(struct mu_worker_item *work)
 {
-    struct mu_store *store = user;
-    struct answer *answer;
-    uint64_t count;
+    struct answer *answer = (struct answer *)work;
+    const struct mu_store *store = answer->store;
 
-    (void)events;
-    if (read(fd, &count, sizeof(count)) < 0) {
-        return;
-    }
-    (void)pthread_mutex_lock(&store->mutex);
-    answer = store->done;
-    store->done = NULL;
-    store->done_end = &store->done;
-    (void)pthread_mutex_unlock(&store->mutex);
-    while (answer) {
-        struct answer *next = answer->next;
-
+    if (!store->is_closing) {
         store->config.function(store->config.user, &answer->stored);
-        free(answer);
-        answer = next;
     }
+    free(answer);
 }
 
 static void
 job_answer(struct mu_store *store, struct job *job, int error)
 {
-    struct answer *answer = job->answer;
-    ssize_t put;
-
+    job->answer->stored.error = error;
+    mu_worker_post(store->worker, &job->answer->work);
     job->answer = NULL;
-    answer->stored.error = error;
-    (void)pthread_mutex_lock(&store->mutex);
-    *store->done_end = answer;
-    store->done_end = &answer->next;
-    (void)pthread_mutex_unlock(&store->mutex);
-    put = write(store->event_fd, &(uint64_t){1}, sizeof(uint64_t));
-    mu_assert(put == sizeof(uint64_t));
 }
 
 /* Sets or removes the mark that says that we have lost what we promised. */
@@ -355,65 +325,14 @@ job_perform(struct mu_store *store, struct job *job)
     }
 }
 
-static void *
-worker_run(void *user)
+static void
+job_run(struct mu_worker_item *work)
 {
-    struct mu_store *store = user;
+    struct job *job = (struct job *)work;
 
-    (void)pthread_mutex_lock(&store->mutex);
-    for (;;) {
-        struct job *job = store->todo;
-
-        if (!job && store->is_closing) {
-            break;
-        }
-        if (!job) {
-            (void)pthread_cond_wait(&store->wakeup, &store->mutex);
-            continue;
-        }
-        store->todo = job->next;
-        if (!store->todo) {
-            store->todo_end = &store->todo;
-        }
-        (void)pthread_mutex_unlock(&store->mutex);
-        job_perform(store, job);
-        mu_assert(!job->answer);
-        free(job);
-        (void)pthread_mutex_lock(&store->mutex);
-    }
-    (void)pthread_mutex_unlock(&store->mutex);
-    return NULL;
-}
-
-static int
-worker_start(struct mu_store *store)
-{
-    sigset_t all;
-    sigset_t before;
-    int rc;
-
-    store->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (store->event_fd < 0) {
-        return -errno;
-    }
-    rc = mu_loop_fd_add_with(store->config.loop,
-                             &(struct mu_loop_watch){.fd = store->event_fd,
-                                                     .events = POLLIN,
-                                                     .priority = MU_LOOP_HIGH,
-                                                     .function = on_event,
-                                                     .user = store});
-    if (rc < 0) {
-        return rc;
-    }
-    (void)pthread_mutex_init(&store->mutex, NULL);
-    (void)pthread_cond_init(&store->wakeup, NULL);
-    /* Signals are for the loop. */
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    rc = -pthread_create(&store->thread, NULL, worker_run, store);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    store->has_thread = rc == 0;
-    return rc;
+    job_perform(job->store, job);
+    mu_assert(!job->answer);
+    free(job);
 }
 
 int
@@ -434,14 +353,13 @@ mu_store_open(const struct mu_store_config *config, struct mu_store **ret_store,
     store->steps_fd = -1;
     store->conflict_fd = -1;
     store->epoch_fd = -1;
-    store->event_fd = -1;
     store->journal.fd = -1;
-    store->todo_end = &store->todo;
-    store->done_end = &store->done;
     store->path = strdup(config->folder ? config->folder : "/var/lib/muster");
     rc = store->path ? folders_open(store, err) : -ENOMEM;
     if (rc == 0) {
-        rc = worker_start(store);
+        store->worker =
+            mu_worker_new(&(struct mu_worker_config){.loop = config->loop, .is_urgent = true});
+        rc = store->worker ? 0 : -errno;
         if (rc < 0) {
             mu_errbuf_set(err, "cannot start the storage thread: %s",
                           strerror(-rc));
@@ -694,8 +612,11 @@ mu_store_persist(struct mu_store *store, const struct mu_effect_persist *effect)
     /* Without an answer the cluster would wait for ever. */
     mu_assert(job);
     mu_assert(answer);
-    answer->stored.persist_id = effect->persist_id;
-    *job = (struct job){.answer = answer,
+    *answer = (struct answer){
+        .work.finish = answer_finish, .store = store, .stored.persist_id = effect->persist_id};
+    *job = (struct job){.work.run = job_run,
+                        .store = store,
+                        .answer = answer,
                         .type = effect->type,
                         .wall_ms = mu_clock_wall_ms(),
                         .size = effect->bytes.size};
@@ -707,11 +628,7 @@ mu_store_persist(struct mu_store *store, const struct mu_effect_persist *effect)
                         effect->revision)) {
         job->revision[0] = '\0'; /* Refused as a name. */
     }
-    (void)pthread_mutex_lock(&store->mutex);
-    *store->todo_end = job;
-    store->todo_end = &job->next;
-    (void)pthread_cond_signal(&store->wakeup);
-    (void)pthread_mutex_unlock(&store->mutex);
+    mu_worker_add(store->worker, &job->work);
 }
 
 int
@@ -770,29 +687,12 @@ mu_store_close(struct mu_store *store)
     if (!store) {
         return;
     }
-    if (store->has_thread) {
-        (void)pthread_mutex_lock(&store->mutex);
-        store->is_closing = true;
-        (void)pthread_cond_signal(&store->wakeup);
-        (void)pthread_mutex_unlock(&store->mutex);
-        (void)pthread_join(store->thread, NULL);
-        (void)pthread_mutex_destroy(&store->mutex);
-        (void)pthread_cond_destroy(&store->wakeup);
-    }
+    store->is_closing = true;
+    (void)mu_worker_free(store->worker, MU_WORKER_NO_TIMEOUT);
     mu_store_journal_close(&store->journal);
-    while (store->done) {
-        struct answer *answer = store->done;
-
-        store->done = answer->next;
-        free(answer);
-    }
-    if (store->event_fd >= 0) {
-        mu_loop_fd_remove(store->config.loop, store->event_fd);
-    }
-    for (size_t i = 0; i < 6; i++) {
-        int fd = (const int[]){store->event_fd,    store->epoch_fd,
-                               store->conflict_fd, store->steps_fd,
-                               store->config_fd,   store->folder_fd}[i];
+    for (size_t i = 0; i < 5; i++) {
+        int fd = (const int[]){store->epoch_fd, store->conflict_fd, store->steps_fd,
+                               store->config_fd, store->folder_fd}[i];
 
         if (fd >= 0) {
             (void)close(fd);

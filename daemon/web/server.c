@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "daemon/web/rate.h"
 #include "sys/clock.h"
+#include "sys/thread.h"
 
 enum {
     CONNECTIONS_COUNT_MAX = MU_WEB_SERVER_CONNECTIONS_MAX,
@@ -481,7 +482,6 @@ mu_web_server_new(const struct mu_web_server_options *options,
 {
     struct mu_web_server *server = calloc(1, sizeof(*server));
     int fd = server ? listen_at(options->address, err) : -ENOMEM;
-    pthread_t sweeper;
 
     if (fd < 0) {
         free(server);
@@ -496,7 +496,7 @@ mu_web_server_new(const struct mu_web_server_options *options,
     (void)pthread_mutex_init(&server->lock, NULL);
     server->daemon = daemon_start(server, fd);
     if (!server->daemon ||
-        pthread_create(&sweeper, NULL, sweep_run, server) != 0) {
+        mu_thread_start(sweep_run, server, MU_THREAD_STACK_NORMAL) != 0) {
         mu_errbuf_set(err, "cannot start the HTTP server on %s%s",
                       options->address,
                       options->certificate ? "; check that the key matches the "

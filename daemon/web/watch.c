@@ -14,6 +14,7 @@
 #include "client/connection.h"
 #include "daemon/web/run.h"
 #include "sys/clock.h"
+#include "sys/thread.h"
 
 enum {
     ASK_MS = 5 * 1000,
@@ -26,7 +27,6 @@ enum {
     METRICS_PAUSE_MS = 1000,
     METRICS_SHARE = 10, /* The pause after a run, as a multiple of its duration. */
     METRICS_WAITERS_MAX = 16, /* More would take connections from health checks. */
-    STACK_SIZE = 256 * 1024,
 };
 
 struct mu_web_watch {
@@ -447,8 +447,6 @@ mu_web_watch_new(void)
 {
     struct mu_web_watch *watch = calloc(1, sizeof(*watch));
     pthread_condattr_t clock;
-    pthread_attr_t small;
-    pthread_t thread;
     int error;
 
     if (!watch) {
@@ -460,12 +458,9 @@ mu_web_watch_new(void)
     (void)pthread_condattr_init(&clock);
     (void)pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
     (void)pthread_cond_init(&watch->changed, &clock);
-    (void)pthread_attr_init(&small);
-    (void)pthread_attr_setstacksize(&small, STACK_SIZE);
-    (void)pthread_attr_setdetachstate(&small, PTHREAD_CREATE_DETACHED);
-    error = pthread_create(&thread, &small, listen_run, watch);
+    error = mu_thread_start(listen_run, watch, MU_THREAD_STACK_SMALL);
     if (!error) {
-        error = pthread_create(&thread, &small, metrics_run, watch);
+        error = mu_thread_start(metrics_run, watch, MU_THREAD_STACK_SMALL);
     }
     return error ? NULL : watch;
 }

@@ -4,10 +4,8 @@
 #include <pthread.h>
 #include <signal.h>
 
-enum { STACK_SIZE = 1 << 20 };
-
 int
-mu_thread_start(void *(*function)(void *user), void *user)
+mu_thread_start(void *(*function)(void *user), void *user, size_t stack_size)
 {
     pthread_attr_t attributes;
     pthread_t thread;
@@ -16,7 +14,7 @@ mu_thread_start(void *(*function)(void *user), void *user)
     int error;
 
     (void)pthread_attr_init(&attributes);
-    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
+    (void)pthread_attr_setstacksize(&attributes, stack_size);
     (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
