@@ -271,13 +271,10 @@ worker_fork(struct batch *batch)
     /* A replay for the time in the response must show what the worker sees. */
     (void)mu_api_sight_facts(batch->api);
     mu_api_recorded_observe(batch->api);
-    batch->pid =
-        mu_spawn_fork(&(struct mu_spawn_worker){.name = "muster-request",
-                                                .timeout_s = RUN_SECONDS_MAX,
-                                                .options = {.resets_signals = true,
-                                                            .closes_fds = true,
-                                                            .kept_fd = batch->result_fd,
-                                                            .parent_death_signal = SIGKILL}});
+    batch->pid = mu_spawn_fork_confined((struct mu_spawn_worker){
+        .name = "muster-request",
+        .timeout_s = RUN_SECONDS_MAX,
+        .options = {.resets_signals = true, .kept_fd = batch->result_fd}});
     if (batch->pid == 0) {
         worker_run(batch);
     }

@@ -62,12 +62,10 @@ mu_background_start(struct mu_background *background)
     if (pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) < 0) {
         return -errno;
     }
-    pid = mu_spawn_fork(&(struct mu_spawn_worker){.name = background->name,
-                                                  .timeout_s = CHILD_SECONDS_MAX,
-                                                  .options = {.closes_fds = true,
-                                                              .kept_fd = pipe_fds[1],
-                                                              .niceness = background->niceness,
-                                                              .parent_death_signal = SIGKILL}});
+    pid = mu_spawn_fork_confined((struct mu_spawn_worker){
+        .name = background->name,
+        .timeout_s = CHILD_SECONDS_MAX,
+        .options = {.kept_fd = pipe_fds[1], .niceness = background->niceness}});
     if (pid == 0) {
         child_run(background, pipe_fds[1]);
         _exit(EXIT_SUCCESS);

@@ -140,12 +140,10 @@ timer_arm(struct mu_pcmk_files *files)
 static void
 writer_start(struct mu_pcmk_files *files, size_t writer)
 {
-    pid_t pid = mu_spawn_fork(&(struct mu_spawn_worker){
+    pid_t pid = mu_spawn_fork_confined((struct mu_spawn_worker){
         .name = "muster-files",
         .timeout_s = WRITER_SECONDS_MAX,
-        .options = {.closes_fds = true,
-                    .niceness = WRITER_PRIORITY,
-                    .parent_death_signal = SIGKILL}});
+        .options.niceness = WRITER_PRIORITY});
 
     if (pid == 0) {
         _exit(writer_run(files, writer != CIB_WRITER));

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/panic.h"
 #include "sys/clock.h"
 #include "sys/id_calls.h"
 
@@ -266,6 +267,15 @@ mu_spawn_fork(const struct mu_spawn_worker *worker)
         _exit(EXIT_NOT_STARTED);
     }
     return 0;
+}
+
+pid_t
+mu_spawn_fork_confined(struct mu_spawn_worker worker)
+{
+    mu_assert(worker.timeout_s > 0);
+    worker.options.closes_fds = true;
+    worker.options.parent_death_signal = SIGKILL;
+    return mu_spawn_fork(&worker);
 }
 
 int

@@ -95,6 +95,11 @@ MU_NODISCARD pid_t mu_spawn_start(const struct mu_spawn *spawn, int *ret_pidfd);
  * cannot be applied. */
 MU_NODISCARD pid_t mu_spawn_fork(const struct mu_spawn_worker *worker);
 
+/* The same for a worker that computes for its caller: it dies with the caller, and inherits only
+ * the standard descriptors and 'kept_fd'. 'timeout_s' is required. musterd forks in no other way,
+ * because a worker must not keep its sockets, locks or watchdog open. */
+MU_NODISCARD pid_t mu_spawn_fork_confined(struct mu_spawn_worker worker);
+
 /* Reaps a child. After 'timeout_ms' it is killed, with the process group that it
  * leads. Returns the wait status, -ETIMEDOUT or another negative errno. A negative
  * 'pid', the error of a launch, is returned unchanged. */
