@@ -39,6 +39,7 @@ RULES = {
                      ("lib/sys/spawn.", "tools/", "agents/", "daemon/web/", "daemon/guard/",
                       "daemon/remote/container.c"),
                      "in musterd, use daemon/services/background.h or mu_spawn_fork_confined()"),
+    "watchdog": Rule(r"\bWDIOC_\w+", ("lib/sys/watchdog_device.c",), "use sys/watchdog_device.h"),
     "frames": Rule(calls(r"mu_frame_\w+"),
                    ("lib/sys/frame.", "lib/client/connection.c", "daemon/api/"),
                    "use client/connection.h"),

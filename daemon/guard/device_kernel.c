@@ -9,12 +9,12 @@
 #include <linux/watchdog.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "daemon/guard/device.h"
 #include "daemon/guard/file.h"
+#include "sys/watchdog_device.h"
 
 enum { VALUE_SIZE = 40 };
 
@@ -82,37 +82,28 @@ kernel_open(struct mu_guardd_device *device)
 static bool
 kernel_identify(struct mu_guardd_device *device)
 {
-    struct watchdog_info info = {0};
-    char identity[VALUE_SIZE];
-    int status = 0;
+    struct mu_watchdog_device_info info;
 
-    if (ioctl(device->fd, WDIOC_GETSUPPORT, &info) < 0) {
+    if (!mu_watchdog_device_identify(device->fd, &info)) {
         return call_fail(device, "identify");
     }
-    (void)mu_text_format(identity, sizeof(identity), "%.*s", (int)sizeof(info.identity),
-                         (const char *)info.identity);
-    (void)mu_text_format(device->name, sizeof(device->name), "%s (%s)", device->path, identity);
-    device->has_fired =
-        ioctl(device->fd, WDIOC_GETBOOTSTATUS, &status) == 0 && (status & WDIOF_CARDRESET);
-    return options_check(device, info.options, identity);
+    mu_text_format(device->name, sizeof(device->name), "%s (%s)", device->path, info.identity);
+    device->has_fired = mu_watchdog_device_has_fired(device->fd);
+    return options_check(device, info.options, info.identity);
 }
 
 static int
 kernel_get_timeout(struct mu_guardd_device *device)
 {
-    int seconds = 0;
-
-    return ioctl(device->fd, WDIOC_GETTIMEOUT, &seconds) < 0 ? -errno : seconds;
+    return mu_watchdog_device_get_timeout(device->fd);
 }
 
 static int
 kernel_set_timeout(struct mu_guardd_device *device, int seconds)
 {
-    int none = 0;
-
     /* A pretimeout can panic the kernel before the outage to survive is over. */
-    (void)ioctl(device->fd, WDIOC_SETPRETIMEOUT, &none);
-    if (ioctl(device->fd, WDIOC_SETTIMEOUT, &seconds) < 0) {
+    (void)mu_watchdog_device_clear_pretimeout(device->fd);
+    if (!mu_watchdog_device_set_timeout(device->fd, seconds)) {
         return errno == ENOTTY ? -EOPNOTSUPP : -errno;
     }
     return kernel_get_timeout(device);
@@ -121,10 +112,9 @@ kernel_set_timeout(struct mu_guardd_device *device, int seconds)
 static bool
 has_identity(const struct mu_guardd_device *device, const char *identity)
 {
-    struct watchdog_info info = {0};
+    struct mu_watchdog_device_info info;
 
-    return ioctl(device->fd, WDIOC_GETSUPPORT, &info) == 0 &&
-           strcmp((const char *)info.identity, identity) == 0;
+    return mu_watchdog_device_identify(device->fd, &info) && strcmp(info.identity, identity) == 0;
 }
 
 /* softdog is a timer of the kernel. cts/vm/self_fencing.py times it and QEMU's i6300esb. */
@@ -138,12 +128,12 @@ kernel_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
 /* ipmi_watchdog reports success for a start or stop that the BMC has refused, so each is sent
  * twice. Only a keepalive reports a refusal. */
 static bool
-options_set(const struct mu_guardd_device *device, int options)
+running_set(const struct mu_guardd_device *device, bool is_running)
 {
     if (has_identity(device, IPMI)) {
-        (void)ioctl(device->fd, WDIOC_SETOPTIONS, &options);
+        (void)mu_watchdog_device_set_running(device->fd, is_running);
     }
-    return ioctl(device->fd, WDIOC_SETOPTIONS, &options) == 0;
+    return mu_watchdog_device_set_running(device->fd, is_running);
 }
 
 /* A stop that a busy BMC ignores would leave the timer running without keepalives. */
@@ -156,7 +146,7 @@ is_bmc_busy(const struct mu_guardd_device *device)
 static bool
 kernel_feed(struct mu_guardd_device *device, bool must_start)
 {
-    if (must_start && !options_set(device, WDIOS_ENABLECARD)) {
+    if (must_start && !running_set(device, true)) {
         return call_fail(device, "start");
     }
     /* Every driver takes a write as a keepalive. It also cancels an earlier magic character. */
@@ -169,7 +159,7 @@ kernel_stop(struct mu_guardd_device *device)
     if (is_bmc_busy(device)) {
         return call_fail(device, "stop");
     }
-    return options_set(device, WDIOS_DISABLECARD) ||
+    return running_set(device, false) ||
            (errno == EBUSY ? nowayout_refuse(device) : call_fail(device, "stop"));
 }
 
@@ -183,7 +173,7 @@ kernel_release(struct mu_guardd_device *device)
         return false;
     }
     is_marked = write(device->fd, "V", 1) == 1;
-    return options_set(device, WDIOS_DISABLECARD) || errno == ENODEV ||
+    return running_set(device, false) || errno == ENODEV ||
            (is_marked && (errno == ENOTTY || errno == EINVAL || errno == EOPNOTSUPP));
 }
 

@@ -5,15 +5,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/watchdog.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/reboot.h>
 #include <unistd.h>
 
 #include "sys/clock.h"
 #include "sys/log.h"
 #include "sys/machine.h"
+#include "sys/watchdog_device.h"
 
 enum {
     TIMEOUT_S = 10,
@@ -28,7 +27,7 @@ watchdog_meal(void *user)
     if (watchdog->fd < 0 || !watchdog->is_fed) {
         return;
     }
-    if (ioctl(watchdog->fd, WDIOC_KEEPALIVE, 0) < 0) {
+    if (!mu_watchdog_device_keep_alive(watchdog->fd)) {
         mu_log(MU_TRACE_ERROR, "cannot feed the watchdog: %s", strerror(errno));
     }
     mu_loop_timer_arm(&watchdog->timer,
@@ -54,7 +53,7 @@ int
 mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err)
 {
     const char *path = watchdog->path;
-    int timeout_s = TIMEOUT_S;
+    int timeout_s;
 
     if (!mu_watchdog_is_released(watchdog)) {
         return 0;
@@ -68,10 +67,9 @@ mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err)
         return error;
     }
     /* Some devices know one timeout only; then that one counts. */
-    (void)ioctl(watchdog->fd, WDIOC_SETTIMEOUT, &timeout_s);
-    if (ioctl(watchdog->fd, WDIOC_GETTIMEOUT, &timeout_s) < 0) {
-        timeout_s = TIMEOUT_S;
-    }
+    (void)mu_watchdog_device_set_timeout(watchdog->fd, TIMEOUT_S);
+    timeout_s = mu_watchdog_device_get_timeout(watchdog->fd);
+    timeout_s = timeout_s > 0 ? timeout_s : TIMEOUT_S;
     watchdog->timeout_ms = (int64_t)timeout_s * 1000;
     mu_log(MU_TRACE_INFO, "using watchdog device \"%s\" with a timeout of %d s",
            path, timeout_s);
@@ -130,13 +128,11 @@ mu_watchdog_release(struct mu_watchdog *watchdog)
 void
 mu_watchdog_yield(struct mu_watchdog *watchdog)
 {
-    int options = WDIOS_DISABLECARD;
-
     if (watchdog->is_nowayout) {
         return;
     }
     if (watchdog->fd >= 0 && watchdog->is_fed &&
-        ioctl(watchdog->fd, WDIOC_SETOPTIONS, &options) < 0 && errno == EBUSY) {
+        !mu_watchdog_device_set_running(watchdog->fd, false) && errno == EBUSY) {
         watchdog->is_nowayout = true;
         mu_log(MU_TRACE_WARNING,
                "cannot use watchdog \"%s\" for self-fencing: it cannot be stopped; load its "
