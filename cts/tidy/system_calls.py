@@ -40,6 +40,8 @@ RULES = {
                       "daemon/remote/container.c"),
                      "in musterd, use daemon/services/background.h or mu_spawn_fork_confined()"),
     "watchdog": Rule(r"\bWDIOC_\w+", ("lib/sys/watchdog_device.c",), "use sys/watchdog_device.h"),
+    "tls": Rule(calls(r"gnutls_(init|bye|handshake\w*|record_\w+|psk_\w+)"), ("lib/sys/tls.c",),
+                "use sys/tls.h or sys/tls_stream.h"),
     "frames": Rule(calls(r"mu_frame_\w+"),
                    ("lib/sys/frame.", "lib/client/connection.c", "daemon/api/"),
                    "use client/connection.h"),

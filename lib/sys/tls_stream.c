@@ -2,14 +2,12 @@
 #include "sys/tls_stream.h"
 
 #include <errno.h>
-#include <gnutls/gnutls.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/panic.h"
 #include "sys/clock.h"
@@ -38,32 +36,17 @@ struct mu_tls_stream {
     int fd;
     int events;
     enum phase phase;
-    gnutls_session_t session;
-    gnutls_psk_client_credentials_t client; /* Null in a server. */
-    struct mu_loop_timer timer;             /* The deadline of the phase, or of a stall. */
-    struct mu_instant heard;                /* Its start, or the newest sign of the peer. */
+    struct mu_tls *tls;
+    struct mu_loop_timer timer; /* The deadline of the phase, or of a stall. */
+    struct mu_instant heard;    /* Its start, or the newest sign of the peer. */
     struct buffer input;
     struct buffer output;
-    enum mu_tls_fault fault; /* While FAILING; in a server's handshake, what a failure means. */
+    enum mu_tls_fault fault; /* While FAILING. */
     int error;
     bool is_resuming; /* GnuTLS holds a record that the socket has not taken. */
     bool is_calling;  /* The handler is running, so a free must wait. */
     bool is_freed;
 };
-
-/* The alerts by which a server explains a rejected key. Other programs send none of them. */
-static const struct {
-    enum mu_tls_fault fault;
-    gnutls_alert_description_t alert;
-} alerts[] = {
-    {MU_TLS_FAULT_NO_KEY, GNUTLS_A_ACCESS_DENIED},
-    {MU_TLS_FAULT_OTHER_NAME, GNUTLS_A_UNKNOWN_PSK_IDENTITY},
-    {MU_TLS_FAULT_WRONG_KEY, GNUTLS_A_DECRYPT_ERROR},
-};
-
-/* Shared by all streams, because each would take more memory than a session. */
-static gnutls_priority_t priority;
-static gnutls_psk_server_credentials_t server_credentials;
 
 static size_t
 buffer_size(const struct buffer *buffer)
@@ -141,17 +124,14 @@ output_flush(struct mu_tls_stream *stream)
 
     while (buffer_size(output) > 0) {
         size_t size = buffer_size(output) < RECORD_SIZE ? buffer_size(output) : RECORD_SIZE;
-        ssize_t count =
-            stream->is_resuming
-                ? gnutls_record_send(stream->session, NULL, 0)
-                : gnutls_record_send(stream->session, output->data + output->start, size);
+        ssize_t count = mu_tls_write(stream->tls, output->data + output->start, size);
 
-        stream->is_resuming = count == GNUTLS_E_AGAIN || count == GNUTLS_E_INTERRUPTED;
+        stream->is_resuming = count == -EAGAIN;
         if (stream->is_resuming) {
             break;
         }
         if (count <= 0) {
-            fail(stream, MU_TLS_FAULT_CLOSED, count == GNUTLS_E_PUSH_ERROR ? errno : EPROTO);
+            fail(stream, MU_TLS_FAULT_CLOSED, (int)-count);
             return;
         }
         buffer_drop(output, (size_t)count);
@@ -193,56 +173,34 @@ input_read(struct mu_tls_stream *stream)
     static unsigned char record[RECORD_SIZE];
 
     for (unsigned i = 0; i < RECORDS_PER_TURN && is_usable(stream); i++) {
-        ssize_t count = gnutls_record_recv(stream->session, record, sizeof(record));
+        ssize_t count = mu_tls_read(stream->tls, record, sizeof(record));
 
-        if (count == 0 || count == GNUTLS_E_PREMATURE_TERMINATION) {
-            fail(stream, MU_TLS_FAULT_CLOSED, 0);
-        } else if (count > 0) {
+        if (count > 0) {
             buffer_add(&stream->input, record, (size_t)count);
             messages_deliver(stream);
-        } else if (gnutls_error_is_fatal((int)count)) {
-            fail(stream, MU_TLS_FAULT_CLOSED, count == GNUTLS_E_PULL_ERROR ? errno : EPROTO);
+        } else if (count != -EAGAIN) {
+            fail(stream, MU_TLS_FAULT_CLOSED, (int)-count);
         } else {
             return;
         }
     }
 }
 
-static enum mu_tls_fault
-handshake_fault(const struct mu_tls_stream *stream, int result)
-{
-    bool is_alert = result == GNUTLS_E_FATAL_ALERT_RECEIVED;
-
-    if (result == GNUTLS_E_PREMATURE_TERMINATION || result == GNUTLS_E_PULL_ERROR ||
-        result == GNUTLS_E_PUSH_ERROR) {
-        return MU_TLS_FAULT_HANGUP;
-    }
-    for (size_t i = 0; i < sizeof(alerts) / sizeof(alerts[0]); i++) {
-        if (!stream->client && stream->fault == alerts[i].fault) {
-            (void)gnutls_alert_send(stream->session, GNUTLS_AL_FATAL, alerts[i].alert);
-            return stream->fault;
-        }
-        if (stream->client && is_alert && gnutls_alert_get(stream->session) == alerts[i].alert) {
-            return alerts[i].fault;
-        }
-    }
-    return MU_TLS_FAULT_FOREIGN;
-}
-
 static void
 handshake_continue(struct mu_tls_stream *stream)
 {
-    int result = gnutls_handshake(stream->session);
+    enum mu_tls_fault fault;
+    int event = mu_tls_handshake(stream->tls, &fault);
 
-    if (result == 0) {
+    if (event) {
+        watch(stream, event);
+    } else if (fault) {
+        fail(stream, fault, 0);
+    } else {
         stream->phase = OPEN;
         mu_loop_timer_disarm(&stream->timer);
         watch(stream, POLLIN);
         stream->handler->opened(stream->user);
-    } else if (gnutls_error_is_fatal(result)) {
-        fail(stream, handshake_fault(stream, result), 0);
-    } else {
-        watch(stream, gnutls_record_get_direction(stream->session) ? POLLOUT : POLLIN);
     }
 }
 
@@ -312,77 +270,22 @@ on_timer(void *user)
     }
 }
 
-static int
-on_key_wanted(gnutls_session_t session, const char *identity, gnutls_datum_t *ret_key)
-{
-    struct mu_tls_stream *stream = gnutls_session_get_ptr(session);
-    struct mu_tls_key key;
-
-    stream->fault = stream->handler->find_key(stream->user, identity, &key);
-    ret_key->data = stream->fault ? NULL : gnutls_malloc(sizeof(key.bytes));
-    if (ret_key->data) {
-        ret_key->size = sizeof(key.bytes);
-        memcpy(ret_key->data, key.bytes, sizeof(key.bytes));
-        stream->fault = MU_TLS_FAULT_WRONG_KEY;
-    }
-    explicit_bzero(&key, sizeof(key));
-    return ret_key->data ? 0 : -1;
-}
-
-static bool
-credentials_set(struct mu_tls_stream *stream, const struct mu_tls_stream_config *config)
-{
-    struct mu_tls_key key;
-    bool is_set;
-
-    if (!config->identity) {
-        if (!server_credentials && gnutls_psk_allocate_server_credentials(&server_credentials)) {
-            return false;
-        }
-        gnutls_psk_set_server_credentials_function(server_credentials, on_key_wanted);
-        return gnutls_credentials_set(stream->session, GNUTLS_CRD_PSK, server_credentials) == 0;
-    }
-    key = *config->key;
-    is_set = gnutls_psk_allocate_client_credentials(&stream->client) == 0 &&
-             gnutls_psk_set_client_credentials(stream->client, config->identity,
-                                               &(gnutls_datum_t){key.bytes, sizeof(key.bytes)},
-                                               GNUTLS_PSK_KEY_RAW) == 0 &&
-             gnutls_credentials_set(stream->session, GNUTLS_CRD_PSK, stream->client) == 0;
-    explicit_bzero(&key, sizeof(key));
-    return is_set;
-}
-
-static bool
-session_start(struct mu_tls_stream *stream, const struct mu_tls_stream_config *config)
-{
-    static const char algorithms[] =
-        "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-GROUP-DH-ALL";
-    unsigned flags = (config->identity ? GNUTLS_CLIENT | GNUTLS_KEY_SHARE_TOP : GNUTLS_SERVER) |
-                     GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS | GNUTLS_NO_SIGNAL;
-
-    if ((!priority && gnutls_priority_init(&priority, algorithms, NULL)) ||
-        gnutls_init(&stream->session, flags) || gnutls_priority_set(stream->session, priority)) {
-        return false;
-    }
-    gnutls_session_set_ptr(stream->session, stream);
-    gnutls_transport_set_int(stream->session, stream->fd);
-    gnutls_handshake_set_timeout(stream->session, 0);
-    return credentials_set(stream, config);
-}
-
 struct mu_tls_stream *
 mu_tls_stream_new(const struct mu_tls_stream_config *config)
 {
-    struct mu_tls_stream *stream = malloc(sizeof(*stream));
+    struct mu_tls *tls = mu_tls_new(&(struct mu_tls_config){
+        config->fd, config->identity, config->key, config->handler->find_key, config->user});
+    struct mu_tls_stream *stream = tls ? malloc(sizeof(*stream)) : NULL;
 
     if (!stream) {
-        (void)close(config->fd);
+        mu_tls_free(tls);
         return NULL;
     }
     *stream = (struct mu_tls_stream){.loop = config->loop,
                                      .handler = config->handler,
                                      .user = config->user,
                                      .fd = config->fd,
+                                     .tls = tls,
                                      .heard = mu_clock_now(),
                                      .events = config->identity ? POLLOUT : POLLIN,
                                      .phase = config->identity ? CONNECTING : HANDSHAKING};
@@ -390,8 +293,7 @@ mu_tls_stream_new(const struct mu_tls_stream_config *config)
     (void)setsockopt(stream->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     (void)setsockopt(stream->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_SIZE_MAX},
                      sizeof(int));
-    if (!session_start(stream, config) ||
-        mu_loop_fd_add(stream->loop, stream->fd, stream->events, on_ready, stream) < 0) {
+    if (mu_loop_fd_add(stream->loop, stream->fd, stream->events, on_ready, stream) < 0) {
         mu_tls_stream_free(stream);
         return NULL;
     }
@@ -469,16 +371,10 @@ mu_tls_stream_free(struct mu_tls_stream *stream)
     }
     mu_loop_timer_disarm(&stream->timer);
     mu_loop_fd_remove(stream->loop, stream->fd);
-    if (stream->session) {
-        gnutls_deinit(stream->session);
-    }
-    if (stream->client) {
-        gnutls_psk_free_client_credentials(stream->client);
-    }
     input_discard(stream->fd);
     /* A forked worker can hold a copy of the descriptor. */
     (void)shutdown(stream->fd, SHUT_RDWR);
-    (void)close(stream->fd);
+    mu_tls_free(stream->tls);
     free(stream->input.data);
     free(stream->output.data);
     free(stream);

@@ -4,7 +4,7 @@
 
 /* TLS stream: exchanges messages with the holder of a pre-shared key, without blocking.
  *
- * TLS 1.3 by GnuTLS, with ECDHE-PSK. A message is its size, as a 32-bit big-endian number, and
+ * The session is that of tls.h. A message is its size, as a 32-bit big-endian number, and
  * its bytes. The peer is not trusted: memory grows only with bytes that have arrived, and one
  * turn of the loop reads a bounded amount. A server tells by its TLS alert why it rejects a key.
  *
@@ -19,20 +19,6 @@
 #include "sys/loop.h"
 #include "sys/tls.h"
 
-enum mu_tls_fault {
-    MU_TLS_FAULT_NONE,
-    MU_TLS_FAULT_CONNECT,    /* The TCP connection was not made; see the errno. */
-    MU_TLS_FAULT_TIMEOUT,    /* It was made, but the handshake did not finish. */
-    MU_TLS_FAULT_HANGUP,     /* The peer has closed it during the handshake. */
-    MU_TLS_FAULT_FOREIGN,    /* The peer has another protocol. */
-    MU_TLS_FAULT_NO_KEY,     /* The server has no key at all. */
-    MU_TLS_FAULT_OTHER_NAME, /* The server's key is for another identity. */
-    MU_TLS_FAULT_WRONG_KEY,
-    MU_TLS_FAULT_CLOSED,    /* The open stream has ended; see the errno, which can be 0. */
-    MU_TLS_FAULT_OVERSIZED, /* The peer has announced a message above the limit. */
-    MU_TLS_FAULT_STALLED,   /* The peer does not read. */
-};
-
 struct mu_tls_stream;
 
 /* Borrowed for the life of the stream. */
@@ -42,8 +28,7 @@ struct mu_tls_stream_handler {
     int64_t open_ms;         /* For the TCP connection and the handshake together. */
     int64_t stall_ms;        /* For waiting bytes of which the peer takes none. */
 
-    /* Servers only. Returns NONE, NO_KEY or OTHER_NAME. 'identity' is not authenticated yet. */
-    enum mu_tls_fault (*find_key)(void *user, const char *identity, struct mu_tls_key *ret_key);
+    mu_tls_key_function *find_key; /* Servers only. */
     void (*connected)(void *user); /* Clients only, optional: the TCP connection is made. */
     void (*opened)(void *user);
     void (*received)(void *user, struct mu_span message);

@@ -6,19 +6,19 @@
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
-#include <netdb.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/tls.h"
 #include "tools/common/tool.h"
 
 enum {
     DAY_S = 24 * 3600,
     VALID_DAYS = 820, /* Some clients reject a certificate that is valid for more than 825. */
-    PROBE_S = 20,
+    PROBE_MS = 20000,
     SHA256_SIZE = 32,
 };
 
@@ -104,12 +104,12 @@ mu_setup_web_tls_create(struct mu_arena *arena, const char *const *names,
 }
 
 static const char *
-fingerprint_of(struct mu_arena *arena, const gnutls_datum_t *der)
+fingerprint_of(struct mu_arena *arena, struct mu_span der)
 {
     unsigned char digest[SHA256_SIZE];
     struct mu_text_buffer text;
 
-    if (!der || gnutls_hash_fast(GNUTLS_DIG_SHA256, der->data, der->size, digest) < 0) {
+    if (!der.data || gnutls_hash_fast(GNUTLS_DIG_SHA256, der.data, der.size, digest) < 0) {
         return NULL;
     }
     mu_text_buffer_init(&text, arena);
@@ -155,7 +155,7 @@ mu_setup_web_tls_check(struct mu_arena *arena, const char *path, const char *key
         gnutls_x509_crt_export2(certificate, GNUTLS_X509_FMT_DER, &der) >= 0) {
         time_t expires = gnutls_x509_crt_get_expiration_time(certificate);
 
-        *ret_found = (struct mu_setup_web_certificate){.fingerprint = fingerprint_of(arena, &der),
+        *ret_found = (struct mu_setup_web_certificate){.fingerprint = fingerprint_of(arena, (struct mu_span){der.data, der.size}),
                                                        .expires_ms = (int64_t)expires * 1000};
         problem = expires < now_s() ? "it has expired"
                   : gnutls_x509_crt_get_activation_time(certificate) > now_s()
@@ -197,28 +197,16 @@ mu_setup_web_tls_is_wildcard(const char *host)
 static int
 connect_to(struct mu_arena *arena, const char *address)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                                   .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
-    const struct timeval timeout = {.tv_sec = PROBE_S};
+    const struct timeval timeout = {.tv_sec = PROBE_MS / 1000};
     const char *host = mu_setup_web_tls_host(arena, address);
-    struct addrinfo *found = NULL;
-    int fd;
+    int64_t port;
+    int fd = host && mu_text_parse_int64(strrchr(address, ':') + 1, &port) == 0
+                 ? mu_tls_connect(host, (uint16_t)port, PROBE_MS)
+                 : -EINVAL;
 
-    if (!host || getaddrinfo(host, strrchr(address, ':') + 1, &hints, &found) != 0) {
-        return -EINVAL;
+    if (fd >= 0) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
     }
-    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        fd = -errno;
-    } else if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
-               setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
-               connect(fd, found->ai_addr, found->ai_addrlen) < 0) {
-        int error = -errno;
-
-        (void)close(fd);
-        fd = error;
-    }
-    freeaddrinfo(found);
     return fd;
 }
 
@@ -226,33 +214,20 @@ connect_to(struct mu_arena *arena, const char *address)
 static const char *
 exchange_encrypted(struct mu_arena *arena, int fd, const char *fingerprint, char *response)
 {
-    gnutls_certificate_credentials_t credentials = NULL;
-    gnutls_session_t session = NULL;
-    const char *problem = NULL;
-    unsigned count = 0;
-    int rc = gnutls_certificate_allocate_credentials(&credentials);
+    struct mu_span certificate;
+    struct mu_tls *tls;
+    const char *problem = mu_tls_open_unverified(dup(fd), PROBE_MS, &tls, &certificate);
 
-    rc = rc < 0 ? rc : gnutls_init(&session, GNUTLS_CLIENT | GNUTLS_NO_TICKETS);
-    rc = rc < 0 ? rc : gnutls_set_default_priority(session);
-    rc = rc < 0 ? rc : gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials);
-    if (rc >= 0) {
-        gnutls_transport_set_int(session, fd);
-        rc = gnutls_handshake(session);
+    if (problem) {
+        return mu_text_make(arena, "the TLS handshake failed (%s)", problem);
     }
-    if (rc < 0) {
-        problem = mu_text_make(arena, "the TLS handshake failed (%s)", gnutls_strerror(rc));
-    } else if (!mu_text_equal_or_null(
-                   fingerprint_of(arena, gnutls_certificate_get_peers(session, &count)),
-                   fingerprint)) {
+    if (!mu_text_equal_or_null(fingerprint_of(arena, certificate), fingerprint)) {
         problem = "the server presents another certificate than the configured one";
-    } else if (gnutls_record_send(session, request, strlen(request)) < 0 ||
-               gnutls_record_recv(session, response, strlen(expected)) < 0) {
+    } else if (mu_tls_send(tls, request, strlen(request)) < 0 ||
+               mu_tls_receive(tls, response, strlen(expected), PROBE_MS) <= 0) {
         problem = "the server does not respond";
     }
-    gnutls_deinit(session);
-    if (credentials) {
-        gnutls_certificate_free_credentials(credentials);
-    }
+    mu_tls_free(tls);
     return problem;
 }
 
