@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "job/run_files.h"
 #include "job/spec.h"
+#include "sys/file_io.h"
 
 enum {
     ORDER_SIZE_MAX = 64 << 10,
@@ -35,8 +36,7 @@ static bool
 is_own(const char *series, const char *path)
 {
     unsigned char *bytes = malloc(ORDER_SIZE_MAX);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t size = fd >= 0 && bytes ? read(fd, bytes, ORDER_SIZE_MAX) : 0;
+    ssize_t size = bytes ? mu_file_read(path, 0, bytes, ORDER_SIZE_MAX) : 0;
     struct mu_arena arena;
     struct mu_reader reader;
     struct mu_archive archive = {.reader = &reader, .arena = &arena};
@@ -48,9 +48,6 @@ is_own(const char *series, const char *path)
     mu_job_order_visit(&archive, &order);
     is_it = mu_reader_is_done(&reader) && strcmp(order.schedule, series) == 0;
     mu_arena_done(&arena);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     free(bytes);
     return is_it;
 }

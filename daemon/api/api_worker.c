@@ -18,6 +18,7 @@
 #include "daemon/api/api_private.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 #include "sys/log.h"
 #include "sys/spawn.h"
 
@@ -247,11 +248,10 @@ on_worker_exit(void *user, int fd, int events)
 static void
 worker_run(const struct batch *batch)
 {
-    /* musterd is protected from the OOM killer, and a worker must not be. */
-    int oom_fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     struct mu_api *api = batch->api;
 
-    (void)!write(oom_fd, "500", strlen("500"));
+    /* musterd is protected from the OOM killer, and a worker must not be. */
+    (void)mu_file_write_oom_score("500");
     api->workers->result_fd = batch->result_fd;
     api->frozen_ms = api->sight.wall_ms;
     api->host.loop = NULL;

@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "model/ringconf.h"
 #include "sys/atomic_file.h"
+#include "sys/file_io.h"
 #include "sys/self_destroy.h"
 
 enum { CONF_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
@@ -34,15 +35,10 @@ static struct {
 static int
 conf_read(struct mu_arena *arena, char **ret_text, struct mu_errbuf *err)
 {
-    FILE *file = fopen(conf_path, "re");
     char *text = mu_arena_new(arena, char, CONF_SIZE_MAX);
-    size_t size = file ? fread(text, 1, CONF_SIZE_MAX - 1, file) : 0;
-    bool is_read = file && !ferror(file) && feof(file);
+    ssize_t size = mu_file_read(conf_path, 0, text, CONF_SIZE_MAX - 1);
 
-    if (file) {
-        (void)fclose(file);
-    }
-    if (!is_read || strlen(text) != size) {
+    if (size == CONF_SIZE_MAX - 1 || (ssize_t)strlen(text) != size) {
         mu_errbuf_set(err, "cannot read \"%s\"", conf_path);
         return -EIO;
     }

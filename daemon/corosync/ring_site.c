@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/file_io.h"
 
 enum { KEY_SIZE_MAX = 8192 }; /* Twice what Corosync accepts. */
 
@@ -132,13 +133,9 @@ static const char *
 key_read(struct mu_arena *arena, const char *path, struct mu_digest *ret_key)
 {
     unsigned char *key = mu_arena_new(arena, unsigned char, KEY_SIZE_MAX);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size = fd < 0 ? -1 : read(fd, key, KEY_SIZE_MAX);
-    const char *cause = size < 0 ? strerror(errno) : "the file is empty";
+    ssize_t size = mu_file_read(path, O_NONBLOCK, key, KEY_SIZE_MAX);
+    const char *cause = size < 0 ? strerror((int)-size) : "the file is empty";
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     if (size > 0) {
         *ret_key = mu_guard_derive_key((struct mu_span){key, (size_t)size});
     }

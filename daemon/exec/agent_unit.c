@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 
 enum { PATH_SIZE = 512, TEXT_SIZE = 256, QUERY_MS_MAX = 300 };
 
@@ -108,8 +109,7 @@ mu_agent_unit_take(const char *folder, const char *unit)
     char path[PATH_SIZE];
     char text[TEXT_SIZE];
     char before[TEXT_SIZE];
-    ssize_t got = -1;
-    int fd;
+    ssize_t got;
 
     if (!mu_text_format(path, sizeof(path), "%s/%s.d", folder, unit)) {
         return -ENAMETOOLONG;
@@ -127,11 +127,7 @@ mu_agent_unit_take(const char *folder, const char *unit)
                          "# Written by musterd: the cluster manages this "
                          "unit.\n[Unit]\nBefore=musterd.service muster-remoted.service\n%s",
                          is_service ? "[Service]\nRestart=no\n" : "");
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        got = read(fd, before, sizeof(before));
-        (void)close(fd);
-    }
+    got = mu_file_read(path, 0, before, sizeof(before));
     if (got == (ssize_t)strlen(text) &&
         memcmp(before, text, (size_t)got) == 0) {
         return 0;

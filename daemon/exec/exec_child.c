@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/file_io.h"
 #include "sys/spawn.h"
 
 enum { PATH_SIZE_MAX = 512 };
@@ -39,35 +40,10 @@ struct birth {
 static int
 input_open(struct mu_span input)
 {
-    size_t written = 0;
-    int fd;
+    int fd = input.size > 0 ? mu_file_open_memory(input.data, input.size)
+                            : open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-    if (input.size == 0) {
-        fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
-        return fd < 0 ? -errno : fd;
-    }
-    fd = memfd_create("parameters", MFD_CLOEXEC);
-    if (fd < 0) {
-        return -errno;
-    }
-    while (written < input.size) {
-        ssize_t got = write(fd, input.data + written, input.size - written);
-
-        if (got <= 0) {
-            int error = got < 0 ? -errno : -EIO;
-
-            (void)close(fd);
-            return error;
-        }
-        written += (size_t)got;
-    }
-    if (lseek(fd, 0, SEEK_SET) < 0) {
-        int error = -errno;
-
-        (void)close(fd);
-        return error;
-    }
-    return fd;
+    return fd < 0 ? -errno : fd;
 }
 
 static int
@@ -136,21 +112,6 @@ record_write(struct birth *birth)
     }
 }
 
-/* The daemon may be protected from the kernel's killer; a service that eats
- * all memory must not be. */
-static void
-oom_score_reset(void)
-{
-    int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-
-    if (fd >= 0) {
-        if (write(fd, "0", 1) < 0) {
-            /* Not allowed to: then ours was not lowered either. */
-        }
-        (void)close(fd);
-    }
-}
-
 /* Runs in the child, on the daemon's memory. */
 static int
 child_prepare(void *context)
@@ -161,7 +122,7 @@ child_prepare(void *context)
         (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
     }
     record_write(birth);
-    oom_score_reset();
+    (void)mu_file_write_oom_score("0"); /* Not that of musterd. */
     /* Pacemaker's: services may enter what agents make, and only root's group reads it. */
     (void)umask(026);
     return 0;

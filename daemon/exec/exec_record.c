@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/file_io.h"
 
 enum { RECORDS_COUNT_MAX = 65536, PATH_SIZE_MAX = 512 };
 
@@ -109,14 +110,8 @@ static bool
 record_read(const char *path, struct mu_exec_record *ret_record)
 {
     char text[MU_EXEC_RECORD_SIZE_MAX + 1];
-    ssize_t size;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    ssize_t size = mu_file_read(path, O_NOFOLLOW, text, MU_EXEC_RECORD_SIZE_MAX);
 
-    if (fd < 0) {
-        return false;
-    }
-    size = read(fd, text, MU_EXEC_RECORD_SIZE_MAX);
-    (void)close(fd);
     if (size <= 0) {
         return false;
     }

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "sys/atomic_file.h"
+#include "sys/file_io.h"
 
 enum { FILE_SIZE_MAX = 256 << 10 };
 
@@ -94,28 +95,12 @@ mu_guardd_file_init(struct mu_guardd_file *file, const char *directory, const ch
 int
 mu_guardd_file_read(struct mu_guardd_file *file)
 {
-    int fd = open(file->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    struct stat status;
-    int error = 0;
+    int error;
 
     mu_arena_reset(&file->arena);
     file->content = (struct mu_span){(const unsigned char *)"", 0};
-    if (fd < 0) {
-        return errno == ENOENT ? 0 : -errno;
-    }
-    if (fstat(fd, &status) < 0) {
-        error = -errno;
-    } else if (status.st_size > FILE_SIZE_MAX) {
-        error = -EFBIG;
-    } else {
-        unsigned char *bytes = mu_arena_alloc(&file->arena, (size_t)status.st_size + 1, 1, 1);
-        ssize_t size = read(fd, bytes, (size_t)status.st_size);
-
-        error = size < 0 ? -errno : 0;
-        file->content = (struct mu_span){bytes, size < 0 ? 0 : (size_t)size};
-    }
-    (void)close(fd);
-    return error;
+    error = mu_file_load(AT_FDCWD, file->path, FILE_SIZE_MAX, &file->arena, &file->content);
+    return error == -ENOENT ? 0 : error;
 }
 
 void
@@ -133,15 +118,10 @@ bool
 mu_guardd_file_read_line(const char *directory, const char *name, char *buffer, size_t size)
 {
     char path[2 * MU_GUARDD_PATH_SIZE];
-    ssize_t count = -1;
-    int fd;
+    ssize_t count;
 
     (void)mu_text_format(path, sizeof(path), "%s/%s", directory, name);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        count = read(fd, buffer, size - 1);
-        (void)close(fd);
-    }
+    count = mu_file_read(path, 0, buffer, size - 1);
     buffer[count > 0 ? count : 0] = '\0';
     buffer[strcspn(buffer, "\n")] = '\0';
     return count > 0;

@@ -20,6 +20,7 @@
 
 #include "daemon/guard/worker.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 #include "sys/log.h"
 
 enum { MMAP_THRESHOLD = 32 << 10 };
@@ -77,14 +78,11 @@ mu_guardd_process_protect(void)
     const struct sched_param priority = {.sched_priority = sched_get_priority_max(SCHED_RR)};
     const struct rlimit unlimited = {RLIM_INFINITY, RLIM_INFINITY};
     int pages = MCL_CURRENT | MCL_ONFAULT;
-    int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    int error = mu_file_write_oom_score("-1000");
 
-    if (fd < 0 || write(fd, "-1000", strlen("-1000")) < 0) {
+    if (error) {
         mu_log(MU_TRACE_WARNING, "cannot exempt muster-guard from the OOM killer: %s",
-               strerror(errno));
-    }
-    if (fd >= 0) {
-        (void)close(fd);
+               strerror(-error));
     }
     /* Under a limit, locking future pages would let an allocation fail. */
     if (setrlimit(RLIMIT_MEMLOCK, &unlimited) == 0) {

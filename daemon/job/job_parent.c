@@ -30,6 +30,7 @@
 #include "daemon/job/job_watch.h"
 #include "job/run_files.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 
 enum {
     ARENA_SIZE_MAX = 4 << 20,
@@ -108,10 +109,8 @@ static bool
 start_up(const char *directory)
 {
     sigset_t signals;
-    int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
-    (void)!write(fd, "0", 1); /* Not that of musterd. */
-    (void)close(fd);
+    (void)mu_file_write_oom_score("0"); /* Not that of musterd. */
     /* Runtimes such as Java read their limits from the cgroups. Files get explicit modes. */
     (void)umask(022);
     (void)signal(SIGALRM, on_lookup_timeout);

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "sys/atomic_file.h"
+#include "sys/file_io.h"
 #include "sys/log.h"
 #include "sys/settings.h"
 
@@ -30,19 +31,13 @@ secrets_read(const struct mu_keyring *keyring, struct secrets *ret_secrets, stru
     struct mu_remote_secret kept[MU_KEYRING_KEPT_MAX];
     bool has_present;
     ssize_t size;
-    int fd;
 
     (void)mu_text_format(ret_secrets->path, sizeof(ret_secrets->path), "%s/remote-secrets",
                          keyring->state_directory);
     has_present = mu_remote_key_read_secret(keyring->authkey_path, ret_secrets->items, err) == 0;
     ret_secrets->count = has_present;
     ret_secrets->is_new = has_present;
-    fd = open(ret_secrets->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
-        return;
-    }
-    size = read(fd, kept, sizeof(kept));
-    (void)close(fd);
+    size = mu_file_read(ret_secrets->path, O_NONBLOCK, kept, sizeof(kept));
     for (ssize_t i = 0; i < size / (ssize_t)sizeof(kept[0]); i++) {
         if (has_present && is_same(&kept[i], &ret_secrets->items[0])) {
             ret_secrets->is_new = i > 0;

@@ -7,9 +7,10 @@
 
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 
 static const char FILE_NAME[] = "usage";
-static const off_t FILE_SIZE_MAX = 64 << 20;
+static const size_t FILE_SIZE_MAX = 64 << 20;
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 31;
 
 void
@@ -41,24 +42,14 @@ history_replace(struct mu_load_history_file *file, struct mu_span bytes)
 static void
 history_load(struct mu_load_history_file *file)
 {
-    int fd = openat(file->directory_fd, FILE_NAME, O_RDONLY | O_CLOEXEC);
-    struct stat status;
+    struct mu_arena scratch;
+    struct mu_span content;
 
-    if (fd >= 0 && fstat(fd, &status) == 0 && status.st_size <= FILE_SIZE_MAX) {
-        size_t size = (size_t)status.st_size;
-        struct mu_arena scratch;
-        unsigned char *data;
-
-        mu_arena_init(&scratch, ARENA_SIZE_MAX);
-        data = mu_arena_new(&scratch, unsigned char, size + 1);
-        if (read(fd, data, size) == status.st_size) {
-            history_replace(file, (struct mu_span){data, size});
-        }
-        mu_arena_done(&scratch);
+    mu_arena_init(&scratch, ARENA_SIZE_MAX);
+    if (mu_file_load(file->directory_fd, FILE_NAME, FILE_SIZE_MAX, &scratch, &content) == 0) {
+        history_replace(file, content);
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    mu_arena_done(&scratch);
 }
 
 struct mu_load_history *

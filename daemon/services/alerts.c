@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 #include "sys/log.h"
 #include "sys/passwd.h"
 
@@ -62,35 +63,19 @@ static void
 book_read(struct mu_alerts *alerts)
 {
     char path[MU_ALERTS_PATH_SIZE];
-    struct stat status;
-    unsigned char *data = NULL;
-    size_t size = 0;
-    int fd = book_path(alerts, path, "") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    struct mu_arena arena;
+    struct mu_span content;
 
-    if (fd >= 0 && fstat(fd, &status) == 0 && status.st_size <= BOOK_SIZE_MAX) {
-        size_t wanted = (size_t)status.st_size;
-
-        data = malloc(wanted + 1);
-        while (data && size < wanted) {
-            ssize_t got = read(fd, data + size, wanted - size);
-
-            if (got <= 0) {
-                break;
-            }
-            size += (size_t)got;
-        }
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    if (data && mu_alert_queue_decode(&alerts->book,
-                                      (struct mu_span){data, size}) < 0) {
+    mu_arena_init(&arena, 2 * (size_t)BOOK_SIZE_MAX);
+    if (book_path(alerts, path, "") &&
+        mu_file_load(AT_FDCWD, path, BOOK_SIZE_MAX, &arena, &content) == 0 &&
+        mu_alert_queue_decode(&alerts->book, content) < 0) {
         mu_log(MU_TRACE_WARNING,
                "cannot load the alert queue \"%s\"; starting with an empty "
                "queue, so some alerts might be lost",
                path);
     }
-    free(data);
+    mu_arena_done(&arena);
 }
 
 void

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "sys/atomic_file.h"
+#include "sys/file_io.h"
 #include "sys/worker.h"
 
 enum {
@@ -43,20 +44,13 @@ static int
 read_file(int folder_fd, const char *name, mu_event_log_function *function,
           void *user, bool *ret_is_torn)
 {
-    int fd = openat(folder_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     const size_t size_max = FILE_SIZE_MAX + WAITING_SIZE_MAX;
-    char *text = fd < 0 ? NULL : malloc(size_max);
-    size_t size = 0;
-    ssize_t part = 1;
-    int error = fd < 0 ? -errno : text ? 0 : -ENOMEM;
+    char *text = malloc(size_max);
+    ssize_t result = text ? mu_file_read_at(folder_fd, name, O_NOFOLLOW, text, size_max) : -ENOMEM;
+    size_t size = result > 0 ? (size_t)result : 0;
 
     *ret_is_torn = false;
-    while (!error && part > 0 && size < size_max) {
-        part = read(fd, text + size, size_max - size);
-        size += part > 0 ? (size_t)part : 0;
-        error = part < 0 && errno != EINTR ? -errno : 0;
-    }
-    for (size_t at = 0; !error && text && at < size;) {
+    for (size_t at = 0; at < size;) {
         const char *end = memchr(text + at, '\n', size - at);
         size_t length = end ? (size_t)(end - text) - at : size - at;
 
@@ -67,10 +61,7 @@ read_file(int folder_fd, const char *name, mu_event_log_function *function,
         at += length + 1;
     }
     free(text);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return error == -ENOENT ? 0 : error;
+    return result >= 0 || result == -ENOENT ? 0 : (int)result;
 }
 
 static void

@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 #include "daemon/store/store_file.h"
+#include "sys/file_io.h"
 #include "sys/log.h"
 #include "sys/retire.h"
 
@@ -31,12 +32,8 @@ static void
 key_read(struct mu_identity *identity)
 {
     unsigned char key[KEY_SIZE_MAX];
-    int fd = open(identity->key_file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size = fd < 0 ? 0 : read(fd, key, sizeof(key));
+    ssize_t size = mu_file_read(identity->key_file, O_NONBLOCK, key, sizeof(key));
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     if (size > 0) {
         mu_digest_to_text(mu_digest_of(key, (size_t)size), identity->key);
     }

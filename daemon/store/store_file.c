@@ -16,6 +16,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "sys/atomic_file.h"
+#include "sys/file_io.h"
 
 enum {
     EPOCH_COPY_SIZE = 32 << 10,
@@ -55,21 +56,9 @@ mu_store_epoch_open(int folder)
 int
 mu_store_file_read_all(int fd, void *data, size_t size)
 {
-    unsigned char *bytes = data;
+    ssize_t count = mu_file_read_fd(fd, data, size);
 
-    while (size > 0) {
-        ssize_t got = read(fd, bytes, size);
-
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got <= 0) {
-            return got < 0 ? -errno : -EBADMSG;
-        }
-        bytes += got;
-        size -= (size_t)got;
-    }
-    return 0;
+    return count < 0 ? (int)count : (size_t)count < size ? -EBADMSG : 0;
 }
 
 /* Tells whether a copy is sound. The record points into it. */

@@ -21,6 +21,7 @@
 #include "daemon/web/session.h"
 #include "daemon/web/site.h"
 #include "daemon/web/watch.h"
+#include "sys/file_io.h"
 
 enum {
     PAGE_CONNECTIONS = 128, /* One address gets 96: six for each of 16 browsers. */
@@ -100,20 +101,16 @@ options_read(int argc, char **argv, struct options *options)
 static char *
 pem_read(const char *path)
 {
-    FILE *file = fopen(path, "re");
     char *text = calloc(1, PEM_SIZE_MAX + 1);
-    size_t size = file && text ? fread(text, 1, PEM_SIZE_MAX, file) : 0;
+    ssize_t size = text ? mu_file_read(path, 0, text, PEM_SIZE_MAX) : -ENOMEM;
 
-    if (size == 0) {
+    if (size <= 0) {
         (void)fprintf(stderr,
                       "muster-web: cannot read \"%s\": %s; the file "
                       "must be readable by the user muster-web\n",
-                      path, file ? "the file is empty" : strerror(errno));
+                      path, size == 0 ? "the file is empty" : strerror((int)-size));
         free(text);
         text = NULL;
-    }
-    if (file) {
-        (void)fclose(file);
     }
     return text;
 }

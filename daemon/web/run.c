@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "sys/file_io.h"
 #include "sys/spawn.h"
 
 enum { ANSWER_SIZE_MAX = 32 << 20 };
@@ -44,7 +45,6 @@ static int
 take(int fd, char **ret_text, size_t *ret_size)
 {
     struct stat status;
-    size_t got = 0;
     size_t size;
     char *text;
 
@@ -56,14 +56,9 @@ take(int fd, char **ret_text, size_t *ret_size)
     if (!text) {
         return -ENOMEM;
     }
-    while (got < size) {
-        ssize_t count = pread(fd, text + got, size - got, (off_t)got);
-
-        if (count <= 0) {
-            free(text);
-            return -EIO;
-        }
-        got += (size_t)count;
+    if (lseek(fd, 0, SEEK_SET) != 0 || mu_file_read_fd(fd, text, size) != (ssize_t)size) {
+        free(text);
+        return -EIO;
     }
     text[size] = '\0';
     *ret_text = text;
@@ -71,27 +66,12 @@ take(int fd, char **ret_text, size_t *ret_size)
     return 0;
 }
 
-/* Returns a descriptor from which 'text' can be read, or -1 with errno. */
-static int
-input_open(const char *text)
-{
-    size_t size = strlen(text);
-    int fd = memfd_create("in", MFD_CLOEXEC);
-
-    if (fd >= 0 && pwrite(fd, text, size, 0) != (ssize_t)size) {
-        (void)close(fd);
-        errno = ENOSPC;
-        return -1;
-    }
-    return fd;
-}
-
 int
 mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
            struct mu_web_run_answer *ret_answer)
 {
     struct mu_web_run_answer answer = {0};
-    int in = input_open(input ? input : "");
+    int in = mu_file_open_memory(input ? input : "", input ? strlen(input) : 0);
     int out = memfd_create("out", MFD_CLOEXEC);
     int said = memfd_create("said", MFD_CLOEXEC);
     size_t said_size;

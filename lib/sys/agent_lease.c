@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "model/lease.h"
+#include "sys/file_io.h"
 
 /* A process of another user does not count: any user can choose its name. */
 static bool
@@ -18,19 +19,11 @@ starts_with(DIR *proc, const char *pid, const char *file, const char *prefix)
     struct stat status;
     char text[32];
     char path[64];
-    bool is_found;
-    int fd = mu_text_format(path, sizeof(path), "%s/%s", pid, file)
-                 ? openat(dirfd(proc), path, O_RDONLY | O_CLOEXEC)
-                 : -1;
 
-    if (fd < 0) {
-        return false;
-    }
-    is_found = read(fd, text, sizeof(text)) >= (ssize_t)length &&
-               memcmp(text, prefix, length) == 0 && fstatat(dirfd(proc), pid, &status, 0) == 0 &&
-               (status.st_uid == 0 || status.st_uid == geteuid());
-    (void)close(fd);
-    return is_found;
+    return mu_text_format(path, sizeof(path), "%s/%s", pid, file) &&
+           mu_file_read_at(dirfd(proc), path, 0, text, sizeof(text)) >= (ssize_t)length &&
+           memcmp(text, prefix, length) == 0 && fstatat(dirfd(proc), pid, &status, 0) == 0 &&
+           (status.st_uid == 0 || status.st_uid == geteuid());
 }
 
 bool

@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/text.h"
 #include "model/names.h"
+#include "sys/file_io.h"
 
 enum {
     SECRET_SIZE_MAX = 64 << 10,
@@ -23,18 +24,10 @@ static char *
 text_read(struct mu_arena *arena, const char *path)
 {
     char *text = mu_arena_new(arena, char, SECRET_SIZE_MAX);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size;
-    int error;
+    ssize_t size = mu_file_read(path, O_NONBLOCK, text, SECRET_SIZE_MAX);
 
-    if (fd < 0) {
-        return NULL;
-    }
-    size = read(fd, text, SECRET_SIZE_MAX);
-    error = size == SECRET_SIZE_MAX ? EFBIG : errno;
-    (void)close(fd);
     if (size < 0 || size == SECRET_SIZE_MAX) {
-        errno = error;
+        errno = size < 0 ? (int)-size : EFBIG;
         return NULL;
     }
     while (size > 0 && strchr(" \t\r\n", text[size - 1])) {

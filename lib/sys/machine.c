@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "sys/file_io.h"
 
 /* The kernel gives its initial namespaces fixed inode numbers. */
 static const ino_t INITIAL_PID_NAMESPACE = 0xeffffffc;
@@ -36,17 +37,11 @@ mu_machine_boot_id(char ret_id[static MU_MACHINE_BOOT_ID_SIZE])
 {
     const char *given = getenv("MUSTER_BOOT_ID");
     ssize_t count;
-    int fd;
 
     if (given && given[0] != '\0') {
         return mu_text_format(ret_id, MU_MACHINE_BOOT_ID_SIZE, "%s", given);
     }
-    fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return false;
-    }
-    count = read(fd, ret_id, MU_MACHINE_BOOT_ID_SIZE - 1);
-    (void)close(fd);
+    count = mu_file_read("/proc/sys/kernel/random/boot_id", 0, ret_id, MU_MACHINE_BOOT_ID_SIZE - 1);
     if (count <= 0) {
         return false;
     }

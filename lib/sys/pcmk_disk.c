@@ -15,6 +15,7 @@
 
 #include "base/text.h"
 #include "sys/atomic_file.h"
+#include "sys/file_io.h"
 #include "sys/passwd.h"
 #include "sys/spawn.h"
 
@@ -132,13 +133,8 @@ file_replace(struct mu_atomic_file file, struct mu_span content)
 static size_t
 file_read(int directory, const char *name, void *buffer, size_t size)
 {
-    int fd =
-        openat(directory, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    ssize_t length = fd < 0 ? 0 : read(fd, buffer, size);
+    ssize_t length = mu_file_read_at(directory, name, O_NOFOLLOW | O_NONBLOCK, buffer, size);
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     return length > 0 ? (size_t)length : 0;
 }
 

@@ -12,6 +12,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "sys/atomic_file.h"
+#include "sys/file_io.h"
 
 enum { FILE_SIZE_MAX = 64 << 10, DIGITS = 2 * MU_TLS_KEY_SIZE };
 
@@ -34,21 +35,15 @@ content_free(struct content *content)
 static int
 content_read(const char *path, struct content *ret_content, struct mu_errbuf *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    int error = fd < 0 ? -errno : 0;
-    ssize_t count = 1;
+    ssize_t count;
+    int error;
 
-    *ret_content = (struct content){.bytes = malloc(FILE_SIZE_MAX + 1)};
+    ret_content->bytes = malloc(FILE_SIZE_MAX + 1);
     mu_assert(ret_content->bytes);
-    while (!error && count > 0 && ret_content->size < FILE_SIZE_MAX) {
-        count = read(fd, ret_content->bytes + ret_content->size, FILE_SIZE_MAX - ret_content->size);
-        error = count < 0 ? -errno : 0;
-        ret_content->size += count > 0 ? (size_t)count : 0;
-    }
+    count = mu_file_read(path, O_NONBLOCK, ret_content->bytes, FILE_SIZE_MAX);
+    error = count < 0 ? (int)count : 0;
+    ret_content->size = error ? 0 : (size_t)count;
     ret_content->bytes[ret_content->size] = '\0';
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     if (error) {
         mu_errbuf_set(err, "cannot read key file \"%s\": %s", path, strerror(-error));
     }

@@ -8,6 +8,7 @@
 
 #include "base/arena.h"
 #include "base/text.h"
+#include "sys/file_io.h"
 
 enum { FILE_SIZE_MAX = 32 << 10 };
 
@@ -15,15 +16,8 @@ enum { FILE_SIZE_MAX = 32 << 10 };
 static ssize_t
 file_read(const char *path, unsigned char text[FILE_SIZE_MAX])
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size;
+    ssize_t size = mu_file_read(path, O_NONBLOCK, text, FILE_SIZE_MAX);
 
-    if (fd < 0) {
-        return -errno;
-    }
-    size = read(fd, text, FILE_SIZE_MAX);
-    size = size < 0 ? -errno : size;
-    close(fd);
     return size == FILE_SIZE_MAX ? -EFBIG : size;
 }
 

@@ -15,6 +15,7 @@
 #include "base/typography.h"
 #include "model/names.h"
 #include "remote/link.h"
+#include "sys/file_io.h"
 
 enum { FILE_SIZE_MAX = 64 << 10, ARENA_SIZE_MAX = 1 << 20 };
 
@@ -366,31 +367,24 @@ int
 mu_settings_read(struct mu_settings *settings, const char *path,
                  struct mu_errbuf *err)
 {
-    FILE *file = fopen(path, "re");
     struct mu_arena arena;
     struct mu_span text;
     char *bytes;
-    size_t size;
+    ssize_t size;
     int error = 0;
 
-    if (!file) {
-        error = -errno;
-        mu_errbuf_set(err, "cannot read \"%s\": %s", path, strerror(-error));
-        return error;
-    }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     bytes = mu_arena_alloc(&arena, FILE_SIZE_MAX + 1, 1, 1);
-    size = fread(bytes, 1, FILE_SIZE_MAX + 1, file);
-    if (ferror(file)) {
-        error = errno ? -errno : -EIO;
+    size = mu_file_read(path, 0, bytes, FILE_SIZE_MAX + 1);
+    if (size < 0) {
+        error = (int)size;
         mu_errbuf_set(err, "cannot read \"%s\": %s", path, strerror(-error));
     } else if (size > FILE_SIZE_MAX) {
         error = -EBADMSG;
         mu_errbuf_set(err, "cannot read \"%s\": the file is too large", path);
     }
-    fclose(file);
     if (!error) {
-        text = (struct mu_span){(const unsigned char *)bytes, size};
+        text = (struct mu_span){(const unsigned char *)bytes, (size_t)size};
         error = mu_encoding_decode(&arena, text, &text, err);
         if (error) {
             mu_errbuf_wrap(err, "%s", path);

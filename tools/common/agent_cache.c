@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "sys/agent.h"
+#include "sys/file_io.h"
 #include "sys/machine.h"
 #include "tools/common/tool.h"
 
@@ -80,8 +81,8 @@ mu_agent_cache_get(struct mu_arena *arena, const struct mu_agent_cache_entry *en
     char stored[MU_DIGEST_TEXT_SIZE];
     char expected[MU_DIGEST_TEXT_SIZE];
     struct stat kept;
-    size_t size = 0;
-    ssize_t part = 1;
+    ssize_t count;
+    size_t size;
 
     if (fd < 0) {
         return -ENOENT;
@@ -92,10 +93,8 @@ mu_agent_cache_get(struct mu_arena *arena, const struct mu_agent_cache_entry *en
         return -ENOENT;
     }
     *ret_text = mu_arena_new(arena, char, (size_t)kept.st_size + 1);
-    while (part > 0 && size < (size_t)kept.st_size) {
-        part = read(fd, *ret_text + size, (size_t)kept.st_size - size);
-        size += part > 0 ? (size_t)part : 0;
-    }
+    count = mu_file_read_fd(fd, *ret_text, (size_t)kept.st_size);
+    size = count > 0 ? (size_t)count : 0;
     (void)close(fd);
     *ret_size = size;
     mu_digest_to_text(mu_digest_keyed(entry->key, *ret_text, size), expected);

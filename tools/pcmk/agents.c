@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "model/names.h"
+#include "sys/file_io.h"
 #include "tools/common/agents.h"
 #include "tools/common/capture.h"
 #include "tools/common/output.h"
@@ -236,21 +237,6 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
     return MU_PCMK_OK;
 }
 
-/* A file in memory that a program can read; negative when there is none. */
-static int
-input_make(const char *text)
-{
-    int file = memfd_create("options", MFD_CLOEXEC);
-    size_t size = strlen(text);
-
-    if (file >= 0 && (write(file, text, size) != (ssize_t)size ||
-                      lseek(file, 0, SEEK_SET) != 0)) {
-        (void)close(file);
-        return -1;
-    }
-    return file;
-}
-
 /* What the cluster adds for an agent that wants to know which node to switch.
  */
 static const char *
@@ -313,8 +299,9 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
                        mu_text_make(&tool->arena, "Agent %s not found", agent));
         return MU_PCMK_NOT_THERE;
     }
-    input = input_make(mu_text_make(&tool->arena, "action=validate-all\n%s%s",
-                                    plug_of(tool, agent, options), options));
+    options = mu_text_make(&tool->arena, "action=validate-all\n%s%s", plug_of(tool, agent, options),
+                           options);
+    input = mu_file_open_memory(options, strlen(options));
     if (input < 0) {
         return mu_pcmk_result_error(tool, MU_PCMK_ERROR, "cannot run %s: %s", agent,
                                     strerror(errno));
