@@ -5,6 +5,7 @@
 #include <syslog.h>
 #include <time.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "client/connection.h"
@@ -60,7 +61,7 @@ ask(const struct loop *loop, json_t *request)
             json_decref(request);
             return result;
         }
-        text = json_string_value(json_object_get(json_object_get(answer, "error"), "text"));
+        text = mu_field_text(json_object_get(answer, "error"), "text");
         if (text && strncmp(text, told, sizeof(told) - 1) != 0) {
             (void)mu_text_format(told, sizeof(told), "%s", text);
             syslog(LOG_WARNING, "schedule \"%s\": %s", loop->timer->series, text);
@@ -82,13 +83,13 @@ refresh(struct loop *loop)
         ask(loop, json_pack("{s:s, s:s}", "request", "jobs", "schedule", loop->timer->series));
     rows = json_object_get(loop->answer, "series");
     newest = json_object_get(loop->answer, "newest_due_ms");
-    calendar = json_string_value(json_object_get(json_array_get(rows, 0), "calendar"));
+    calendar = mu_field_text(json_array_get(rows, 0), "calendar");
     loop->is_old_daemon = !rows;
     loop->is_busy = json_array_size(json_object_get(loop->answer, "jobs")) > 0;
     loop->has_series = json_is_integer(newest);
     loop->series = (struct mu_job_series){
         .newest_due_ms = json_integer_value(newest),
-        .next_due_ms = json_integer_value(json_object_get(json_array_get(rows, 0), "next_due_ms")),
+        .next_due_ms = mu_field_number(json_array_get(rows, 0), "next_due_ms"),
         .calendar = calendar ? calendar : "",
     };
 }
@@ -116,7 +117,7 @@ form_change(struct loop *loop)
 {
     struct mu_schedule_form former = loop->form;
 
-    if (!json_is_true(json_object_get(loop->answer, "superseded")) ||
+    if (!mu_field_is_true(loop->answer, "superseded") ||
         strcmp(former.series, loop->other_form.series) == 0) {
         return false;
     }

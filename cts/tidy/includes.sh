@@ -43,6 +43,7 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
         # shellcheck disable=SC2013  # names of headers hold no blanks
         for include in $(sed -n 's/^# *include *\([<"][^>"]*\).*/\1/p' "$file"); do
             name=${include#?}
+            [ "$name" != base/field.h ] || include='<jansson.h'
             case $include in
             \"config.h) ;; # Constants from configure, such as the version.
             \"*)
@@ -65,7 +66,7 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
                 ;;
             \<jansson.h)
                 [ "$layer" = show ] || [ "$layer" = api ] || [ "$layer" = drill ] ||
-                    [ "$layer" = recording ] ||
+                    [ "$layer" = recording ] || [ "$file" = lib/base/field.h ] ||
                     complain "$file: lib/$layer may not include <$name>"
                 ;;
             \<regex.h)

@@ -190,7 +190,7 @@ count_after(json_t *table, const char *fields, const char *result)
     mu_drill_results_add(rows, test, &world.snapshot, &world.arena);
     mu_drill_results_enter(table, rows);
     summary = mu_drill_results_summarize(table, world.snapshot.config, &world.arena);
-    count = mu_drill_number(json_object_get(summary, "counts"), result);
+    count = mu_field_number(json_object_get(summary, "counts"), result);
     json_decref(summary);
     json_decref(rows);
     json_decref(test);

@@ -9,6 +9,7 @@
 #include "api/request.h"
 #include "api/request_cost.h"
 #include "api/schedule_change.h"
+#include "base/field.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/api/api_job.h"
@@ -108,8 +109,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     }
     client = mu_api_access_client(api, call->credentials);
     rc = mu_authorize_change(&client, call->request, &wish, &api->scratch, &err);
-    if (rc == 0 && wish.type == MU_REQUEST_CONFIG &&
-        !json_is_true(json_object_get(call->request, "restore"))) {
+    if (rc == 0 && wish.type == MU_REQUEST_CONFIG && !mu_field_is_true(call->request, "restore")) {
         const struct mu_schedule_reader reader = {
             .arena = &api->scratch, .zones = &mu_zone_database, .err = &err};
 

@@ -10,6 +10,7 @@
 
 #include "api/permissions.h"
 #include "api/response.h"
+#include "base/field.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
 #include "replica/state_dump.h"
@@ -242,7 +243,7 @@ answer_events(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_revision(struct mu_api *api, const struct mu_api_call *call)
 {
-    const char *name = json_string_value(json_object_get(call->request, "revision"));
+    const char *name = mu_field_text(call->request, "revision");
     const struct mu_state *state = mu_api_state(api);
     struct mu_errbuf err = {.text = ""};
     json_t *answer;
@@ -325,9 +326,8 @@ answer_cib(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_timeline(struct mu_api *api, const struct mu_api_call *call)
 {
-    json_t *one = mu_notes_timeline(api->history,
-                                    json_string_value(json_object_get(call->request, "id")),
-                                    json_string_value(json_object_get(call->request, "lost")));
+    json_t *one = mu_notes_timeline(api->history, mu_field_text(call->request, "id"),
+                                    mu_field_text(call->request, "lost"));
 
     if (one) {
         mu_api_respond(api, call->client, one);
@@ -374,7 +374,7 @@ alert_test_start(struct mu_api *api, const struct mu_api_task *task)
 static void
 answer_alert_test(struct mu_api *api, const struct mu_api_call *call)
 {
-    const char *id = json_string_value(json_object_get(call->request, "alert"));
+    const char *id = mu_field_text(call->request, "alert");
 
     mu_api_worker_apply(api, &(struct mu_api_task){alert_test_start, call->client, NULL, 0, id,
                                                    id ? strlen(id) : 0});

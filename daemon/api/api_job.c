@@ -8,6 +8,7 @@
 #include "api/job_request.h"
 #include "api/schedule_remote.h"
 #include "api/update_request.h"
+#include "base/field.h"
 #include "base/text.h"
 #include "daemon/api/api_job_find.h"
 #include "job/job.h"
@@ -261,8 +262,7 @@ mu_api_job_control_update(struct mu_api *api, const struct mu_api_call *call)
 static bool
 answer_wait(struct mu_api *api, const struct mu_api_call *call)
 {
-    struct mu_api_job found = {
-        .query.id = (uint64_t)json_integer_value(json_object_get(call->request, "id"))};
+    struct mu_api_job found = {.query.id = (uint64_t)mu_field_number(call->request, "id")};
 
     if (!mu_api_job_find(api, call, &found)) {
         return true;
@@ -293,7 +293,7 @@ waiter_add(struct mu_api *api, const struct mu_api_task *task)
 void
 mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
 {
-    json_int_t id = json_integer_value(json_object_get(call->request, "id"));
+    json_int_t id = mu_field_number(call->request, "id");
     const struct mu_state *state = mu_api_job_state(api, id);
     struct mu_api_job_waiter waiter;
 

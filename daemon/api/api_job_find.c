@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "show/job_row.h"
 
 void
@@ -159,8 +160,7 @@ archive_admit(struct mu_api *api, const struct mu_api_call *call, struct mu_api_
                                   found->unasked);
     } else {
         found->results = results;
-        found->outcome =
-            mu_arena_strdup(&api->scratch, json_string_value(json_object_get(row, "outcome")));
+        found->outcome = mu_arena_strdup(&api->scratch, mu_field_text(row, "outcome"));
     }
     json_decref(row);
     return found->results != NULL;

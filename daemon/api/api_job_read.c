@@ -4,16 +4,11 @@
 #include <errno.h>
 #include <inttypes.h>
 
+#include "base/field.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_job_find.h"
 #include "daemon/job/job_chunk.h"
 #include "sys/clock.h"
-
-static json_int_t
-number_of(const struct mu_api_call *call, const char *name)
-{
-    return json_integer_value(json_object_get(call->request, name));
-}
 
 static bool
 has_number(const struct mu_api_call *call, const char *name)
@@ -26,7 +21,7 @@ has_number(const struct mu_api_call *call, const char *name)
 static uint32_t
 index_of(const struct mu_api_call *call, const char *name)
 {
-    json_int_t index = number_of(call, name);
+    json_int_t index = mu_field_number(call->request, name);
 
     return index >= 0 && index <= MU_JOB_INDEX_MAX ? (uint32_t)index : UINT32_MAX - 1;
 }
@@ -74,11 +69,13 @@ jobs_render(struct mu_api *api, const struct mu_api_call *call,
         .loads = &loads,
         .core = api->host.core(api->host.context),
         .is_paged = has_number(call, "above"),
-        .above = number_of(call, "above") > 0 ? (uint64_t)number_of(call, "above") : 0,
-        .schedule = json_string_value(json_object_get(call->request, "schedule")),
+        .above = mu_field_number(call->request, "above") > 0
+                     ? (uint64_t)mu_field_number(call->request, "above")
+                     : 0,
+        .schedule = mu_field_text(call->request, "schedule"),
         .user = who->uid == 0 ? NULL : who->user,
         .is_own_only = who->is_job_only,
-        .is_all = json_is_true(json_object_get(call->request, "all"))};
+        .is_all = mu_field_is_true(call->request, "all")};
 
     return mu_show_jobs(mu_api_state(api), &jobs, api->host.wall_ms(api->host.context),
                         &api->scratch);
@@ -99,8 +96,9 @@ jobs_respond(struct mu_api *api, const struct mu_api_call *call, json_t *result)
 static void
 one_respond(struct mu_api *api, const struct mu_api_call *call)
 {
-    struct mu_api_job found = {.query = {.id = (uint64_t)number_of(call, "id"), .last = UINT32_MAX},
-                               .needs_runs = true};
+    struct mu_api_job found = {
+        .query = {.id = (uint64_t)mu_field_number(call->request, "id"), .last = UINT32_MAX},
+        .needs_runs = true};
     bool has_task = has_number(call, "task");
     bool has_last = has_number(call, "last_task");
 
@@ -117,7 +115,7 @@ one_respond(struct mu_api *api, const struct mu_api_call *call)
 static void
 page_respond(struct mu_api *api, const struct mu_api_call *call, const struct mu_state *state)
 {
-    uint64_t wanted = (uint64_t)number_of(call, "archive");
+    uint64_t wanted = (uint64_t)mu_field_number(call->request, "archive");
     const struct mu_job_results_query query = {
         .is_page = true, .id = wanted < state->jobs.next_job ? wanted : state->jobs.next_job - 1};
     const struct mu_job_search *search = mu_api_job_search(api, call, &query);
@@ -145,7 +143,7 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
     const struct mu_state *state = mu_api_job_state(api, 0);
     json_t *answer;
 
-    if (number_of(call, "id") != 0) {
+    if (mu_field_number(call->request, "id") != 0) {
         one_respond(api, call);
     } else if (!state) {
         mu_api_respond_not_ready(api, call->client);
@@ -153,7 +151,7 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
         page_respond(api, call, state);
     } else {
         answer = jobs_render(api, call, NULL, NULL);
-        if (json_is_true(json_object_get(call->request, "all")) && has_dropped_any(&state->jobs)) {
+        if (mu_field_is_true(call->request, "all") && has_dropped_any(&state->jobs)) {
             (void)json_object_set_new(answer, "archive",
                                       json_integer((json_int_t)state->jobs.next_job - 1));
         }
@@ -283,10 +281,11 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
 {
     const struct mu_api_credentials *who = call->credentials;
     const struct mu_state *state = mu_api_state(api);
-    uint32_t index = number_of(call, "part") > 0 ? index_of(call, "part") : 0;
-    struct mu_api_job found = {
-        .query = {.id = (uint64_t)number_of(call, "id"), .first = index, .last = index}};
-    uint64_t run = (uint64_t)number_of(call, "run");
+    uint32_t index = mu_field_number(call->request, "part") > 0 ? index_of(call, "part") : 0;
+    struct mu_api_job found = {.query = {.id = (uint64_t)mu_field_number(call->request, "id"),
+                                         .first = index,
+                                         .last = index}};
+    uint64_t run = (uint64_t)mu_field_number(call->request, "run");
     struct source source = state ? table_find(&state->jobs, &found.query, run) : (struct source){0};
 
     found.needs_runs = source.run == 0;
@@ -307,7 +306,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
     }
     source = source.run != 0 ? source : results_find(found.results, run);
     if (source.run != 0) {
-        const struct fetch fetch = {source, number_of(call, "offset"), run != 0};
+        const struct fetch fetch = {source, mu_field_number(call->request, "offset"), run != 0};
 
         mu_api_worker_apply(
             api, &(struct mu_api_task){chunk_fetch, call->client, &fetch, sizeof(fetch), NULL, 0});

@@ -16,6 +16,7 @@
 
 #include "api/node_query.h"
 #include "base/arena.h"
+#include "base/field.h"
 #include "base/text.h"
 #include "model/ringconf.h"
 #include "sys/atomic_file.h"
@@ -113,11 +114,11 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
          struct mu_errbuf *err)
 {
     const json_t *addresses = json_object_get(add, "addresses");
-    json_int_t id = json_integer_value(json_object_get(add, "id"));
+    json_int_t id = mu_field_number(add, "id");
     struct mu_ringconf_node node = {
-        .name = json_string_value(json_object_get(add, "name")),
+        .name = mu_field_text(add, "name"),
         .id = id > 0 && id <= UINT32_MAX ? (uint32_t)id : 0,
-        .votes = json_string_value(json_object_get(add, "votes")),
+        .votes = mu_field_text(add, "votes"),
     };
     int error;
 
@@ -126,9 +127,7 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
     }
     error = mu_ringconf_add(arena, *text, &node, text, err);
     if (!error) {
-        *text = pace_fit(arena, *text,
-                         json_integer_value(
-                             json_object_get(add, "round_trip_us")));
+        *text = pace_fit(arena, *text, mu_field_number(add, "round_trip_us"));
     }
     return error;
 }
@@ -137,10 +136,9 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
 static int
 stop(const json_t *change, const char *name, struct mu_errbuf *err)
 {
-    const char *except =
-        json_string_value(json_object_get(change, "destroy_except"));
+    const char *except = mu_field_text(change, "destroy_except");
 
-    if (!json_is_true(json_object_get(change, "stop"))) {
+    if (!mu_field_is_true(change, "stop")) {
         return 0;
     }
     (void)kill(getpid(), SIGTERM);
@@ -151,9 +149,9 @@ static int
 edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
 {
     const json_t *add = json_object_get(change, "add");
-    const char *gone = json_string_value(json_object_get(change, "remove"));
-    const char *name = json_string_value(json_object_get(change, "change"));
-    const char *undoes = json_string_value(json_object_get(change, "undoes"));
+    const char *gone = mu_field_text(change, "remove");
+    const char *name = mu_field_text(change, "change");
+    const char *undoes = mu_field_text(change, "undoes");
     const char *before;
     char *text;
     int error;
@@ -188,7 +186,7 @@ bool
 mu_nodelist_is_stop(const char *json)
 {
     json_t *change = json_loads(json, 0, NULL);
-    bool is_stop = json_is_true(json_object_get(change, "stop"));
+    bool is_stop = mu_field_is_true(change, "stop");
 
     json_decref(change);
     return is_stop;
@@ -198,7 +196,7 @@ char *
 mu_nodelist_change(const char *json, const char *name)
 {
     json_t *change = json_loads(json, 0, NULL);
-    const char *leaver = json_string_value(json_object_get(change, "leave"));
+    const char *leaver = mu_field_text(change, "leave");
     struct mu_errbuf err = {.text = "this version of musterd does not support "
                                     "the requested nodelist change"};
     struct mu_arena arena;

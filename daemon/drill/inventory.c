@@ -22,7 +22,7 @@ subject_make(struct mu_inventory *inventory, const char *check, const char *name
 {
     const char *key = mu_text_make(inventory->arena, "%s %s", check, name);
 
-    mu_drill_set(inventory->subjects, key,
+    mu_field_set(inventory->subjects, key,
                  json_pack("{s:s, s:s, s:i}", "check", check, "name", name, "need", (int)need));
     return json_object_get(inventory->subjects, key);
 }
@@ -43,8 +43,8 @@ mu_inventory_add(struct mu_inventory *inventory, const char *check, const char *
         json_object_get(inventory->subjects, mu_text_make(inventory->arena, "%s %s", check, name));
 
     if (subject) {
-        if (need > mu_drill_number(subject, "need")) {
-            mu_drill_set(subject, "need", json_integer(need));
+        if (need > mu_field_number(subject, "need")) {
+            mu_field_set(subject, "need", json_integer(need));
         }
         return NULL;
     }
@@ -133,7 +133,7 @@ mu_inventory_read_kernel(struct mu_inventory *inventory, const char *path)
 int
 mu_inventory_run(struct mu_inventory *inventory, struct mu_spawn spawn, char **ret_output)
 {
-    const struct mu_spawn_limits limits = {mu_drill_number(inventory->task, "timeout_ms"),
+    const struct mu_spawn_limits limits = {mu_field_number(inventory->task, "timeout_ms"),
                                            OUTPUT_SIZE_MAX, true};
     struct mu_text_buffer output;
     int status;
@@ -162,7 +162,7 @@ wanted_add(struct mu_inventory *inventory)
 
         if (mu_text_equal(check, "file")) {
             (void)mu_inventory_add_file(inventory, name, MU_DRILL_NEED_FOREIGN,
-                                        mu_drill_flag(wanted, "compared"));
+                                        mu_field_is_true(wanted, "compared"));
         } else if (mu_text_equal(check, "program")) {
             mu_inventory_add_program(inventory, name, MU_DRILL_NEED_FOREIGN);
         } else if (mu_text_equal(check, "port")) {
@@ -220,7 +220,7 @@ main(int argc, char **argv)
     }
     mu_inventory_add_agent(&inventory);
     mu_inventory_follow(&inventory);
-    if (mu_drill_flag(inventory.task, "active")) {
+    if (mu_field_is_true(inventory.task, "active")) {
         mu_inventory_add_processes(&inventory);
     }
     wanted_add(&inventory);

@@ -142,7 +142,7 @@ validation_run(struct mu_inventory *inventory, const struct mu_agent_context *co
                          &output);
     int rc = mu_spawn_exit_status(status);
 
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     if (rc == MU_RC_UNIMPLEMENTED) {
         mu_drill_set_text(subject, "skipped", "the agent does not implement it");
     } else if (status == -ETIMEDOUT) {
@@ -154,7 +154,7 @@ validation_run(struct mu_inventory *inventory, const struct mu_agent_context *co
                           rc < 0 ? "the agent did not start or was killed"
                                  : mu_text_make(arena, "exit status %d (%s)", rc, mu_names_rc(rc)));
         /* For the same error, the start of nginx exits with 5, which excludes only this node. */
-        mu_drill_set(subject, "fatal",
+        mu_field_set(subject, "fatal",
                      json_boolean(rc == MU_RC_NOT_CONFIGURED &&
                                   !mu_text_equal(context->request->type, "nginx")));
         mu_agent_secret_hide(context, output);
@@ -174,12 +174,12 @@ link_add(struct mu_inventory *inventory, const json_t *params)
     struct stat status;
     json_t *subject;
 
-    if (mu_drill_flag(inventory->task, "active") || *mu_drill_text(params, "backup_suffix") ||
+    if (mu_field_is_true(inventory->task, "active") || *mu_drill_text(params, "backup_suffix") ||
         mu_inventory_skip_automount(inventory, "file", path) || lstat(path, &status) < 0) {
         return;
     }
     subject = mu_inventory_add(inventory, "file", path, MU_DRILL_NEED_REQUIRED);
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     mu_drill_set_text(subject, S_ISLNK(status.st_mode) ? "risk" : "fault",
                       "already exists, although the resource is not active here");
 }
@@ -214,13 +214,13 @@ ocf_add(struct mu_inventory *inventory, const struct mu_agent_context *context,
         link_add(inventory, params);
     }
     mu_inventory_follow(inventory);
-    if (mu_drill_flag(inventory->task, "active")) {
+    if (mu_field_is_true(inventory->task, "active")) {
         obstacle = "it is not run beside an active instance";
     } else if (inventory->needs_automount) {
         obstacle = "it might trigger an automount";
     } else if (has_side_effects(request)) {
         obstacle = "this agent would change files";
-    } else if (!mu_drill_flag(inventory->task, "validate")) {
+    } else if (!mu_field_is_true(inventory->task, "validate")) {
         obstacle = "disabled by drill-accept";
     }
     if (obstacle) {
@@ -241,13 +241,13 @@ mu_inventory_add_agent(struct mu_inventory *inventory)
                                        .secrets_folder = mu_drill_text(places, "secrets"),
                                        .log_file = "none",
                                        .node_name = mu_drill_text(task, "node"),
-                                       .node_id = (uint32_t)mu_drill_number(places, "id")};
+                                       .node_id = (uint32_t)mu_field_number(places, "id")};
     struct mu_exec_request request = {
         .op = {mu_drill_text(task, "resource"), "validate-all", 0},
         .agent_class = mu_drill_is(task, "class", "ocf") ? MU_AGENT_OCF : MU_AGENT_LSB,
         .provider = mu_drill_text(task, "provider"),
         .type = mu_drill_text(task, "type"),
-        .timeout_ms = mu_drill_number(task, "timeout_ms")};
+        .timeout_ms = mu_field_number(task, "timeout_ms")};
     const struct mu_agent_context context = {inventory->arena, &host, &request, NULL, "drill"};
     struct mu_agent_command command;
     struct mu_errbuf err;
@@ -262,7 +262,7 @@ mu_inventory_add_agent(struct mu_inventory *inventory)
         pairs_read(context.arena, json_object_get(task, "params"), &request.params_count);
     request.meta = pairs_read(context.arena, json_object_get(task, "meta"), &request.meta_count);
     subject = mu_inventory_add(inventory, "agent", request.type, MU_DRILL_NEED_REQUIRED);
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     if ((request.agent_class == MU_AGENT_OCF
              ? mu_agent_ocf_command(&context, &command, &err)
              : mu_agent_lsb_command(&context, &command, &err)) < 0) {

@@ -111,13 +111,13 @@ path_examine(struct mu_inventory *inventory, json_t *subject, const char *path, 
     if (stat(path, status) < 0) {
         return false;
     }
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     if (realpath(path, real) && !mu_text_equal(real, path)) {
         mu_drill_set_text(subject, "real", real);
     }
     /* The configuration does not state where the datasets of a ZFS pool are mounted. */
     if (statfs(path, &system) == 0 && system.f_type == ZFS_MAGIC) {
-        mu_drill_set(subject, "pooled", json_true());
+        mu_field_set(subject, "pooled", json_true());
     }
     mu_drill_set_text(subject, "owner",
                       mu_nss_find_uid(status->st_uid, &user)
@@ -137,8 +137,8 @@ directory_examine(json_t *subject, const char *path)
 {
     struct statvfs space;
 
-    mu_drill_set(subject, "directory", json_true());
-    mu_drill_set(subject, "tolerable", json_true());
+    mu_field_set(subject, "directory", json_true());
+    mu_field_set(subject, "tolerable", json_true());
     if (statvfs(path, &space) < 0) {
         return;
     }
@@ -229,7 +229,7 @@ interpreter_examine(struct mu_inventory *inventory, json_t *subject, char *line)
     if (name && access(program_locate(inventory, name), X_OK) < 0) {
         mu_drill_set_text(subject, "fault", "its interpreter is not installed");
         mu_drill_set_text(subject, "detail", name);
-        mu_drill_set(subject, "tolerable", json_boolean(is_searched));
+        mu_field_set(subject, "tolerable", json_boolean(is_searched));
     }
 }
 
@@ -260,7 +260,7 @@ loader_examine(struct mu_inventory *inventory, json_t *subject, const char *path
         if (strstr(line, "=> not found") || is_like(line, "*: version * not found*")) {
             mu_drill_set_text(subject, "fault", "a shared library is not installed");
             mu_drill_set_text(subject, "detail", line);
-            mu_drill_set(subject, "tolerable", json_true());
+            mu_field_set(subject, "tolerable", json_true());
         }
     }
 }
@@ -282,7 +282,7 @@ mu_inventory_add_program(struct mu_inventory *inventory, const char *name, enum 
     if (!S_ISREG(status.st_mode) || access(path, X_OK) < 0) {
         mu_drill_set_text(subject, "fault", "is not executable");
         /* An argument such as bin/app.jar is only read. */
-        mu_drill_set(subject, "tolerable", json_boolean(need < MU_DRILL_NEED_REQUIRED));
+        mu_field_set(subject, "tolerable", json_boolean(need < MU_DRILL_NEED_REQUIRED));
         return;
     }
     loader_examine(inventory, subject, path);
@@ -311,7 +311,7 @@ matches_add(struct mu_inventory *inventory, const char *pattern)
         if (is_like(path, "*.pid")) {
             pid_file_read(inventory, path);
         } else if (!is_like(path, transient) && is_like(path, configuration)) {
-            mu_drill_set(mu_inventory_add_file(inventory, path, MU_DRILL_NEED_NAMED, true),
+            mu_field_set(mu_inventory_add_file(inventory, path, MU_DRILL_NEED_NAMED, true),
                          "matched", json_true());
         }
     }
@@ -347,7 +347,7 @@ mu_inventory_add_path(struct mu_inventory *inventory, const char *path, enum mu_
     if (is_like(path, written)) {
         const char *parent = dirname(mu_arena_strdup(inventory->arena, path));
 
-        mu_drill_set(mu_inventory_add_file(inventory, parent, need, false), "logs",
+        mu_field_set(mu_inventory_add_file(inventory, parent, need, false), "logs",
                      json_boolean(is_like(path, "*log")));
     } else if (strchr(path, '*')) {
         matches_add(inventory, path);
@@ -378,10 +378,10 @@ document_root_examine(struct mu_inventory *inventory, const char *path)
         json_object_get(inventory->subjects, mu_text_make(inventory->arena, "file %s", path));
     glob_t found = {0};
 
-    if (mu_drill_flag(subject, "directory")) {
+    if (mu_field_is_true(subject, "directory")) {
         int error = glob(mu_text_make(inventory->arena, "%s/*", path), GLOB_NOSORT, NULL, &found);
 
-        mu_drill_set(subject, "empty", json_boolean(error == GLOB_NOMATCH));
+        mu_field_set(subject, "empty", json_boolean(error == GLOB_NOMATCH));
         globfree(&found);
     }
 }
@@ -443,7 +443,7 @@ mu_inventory_follow(struct mu_inventory *inventory)
         char *text = mu_inventory_read(inventory, path, NULL);
 
         inventory->origin = *real ? real : path;
-        if (mu_drill_flag(next.subject, "directory")) {
+        if (mu_field_is_true(next.subject, "directory")) {
             inventory->base = path;
             matches_add(inventory, mu_text_make(arena, "%s/*.{conf,cfg,cnf,pid}", path));
             continue;

@@ -26,7 +26,7 @@ mu_inventory_add_account(struct mu_inventory *inventory, const char *check, cons
     struct mu_nss_user user = {0};
 
     if (subject && (is_user ? mu_nss_find_user(name, &user) : mu_nss_find_group(name, &user.gid))) {
-        mu_drill_set(subject, "exists", json_true());
+        mu_field_set(subject, "exists", json_true());
         mu_drill_set_text(subject, "id",
                           mu_text_make(inventory->arena, "%u", is_user ? user.uid : user.gid));
         mu_drill_set_text(subject, "groups",
@@ -75,7 +75,7 @@ mu_inventory_add_device(struct mu_inventory *inventory, const char *path, enum m
         stat(path, &status) < 0) {
         return;
     }
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     if (S_ISBLK(status.st_mode) && major(status.st_rdev) != DRBD_MAJOR) {
         path = mu_text_make(inventory->arena, "/sys/dev/block/%u:%u/size", major(status.st_rdev),
                             minor(status.st_rdev));
@@ -95,7 +95,7 @@ mu_inventory_add_interface(struct mu_inventory *inventory, const char *name)
         return;
     }
     subject = mu_inventory_add(inventory, "interface", name, MU_DRILL_NEED_REQUIRED);
-    mu_drill_set(subject, "exists", json_boolean(if_nametoindex(name) != 0));
+    mu_field_set(subject, "exists", json_boolean(if_nametoindex(name) != 0));
     for (const struct ifaddrs *one = list; one; one = one->ifa_next) {
         if (mu_text_equal(one->ifa_name, name) && !(one->ifa_flags & IFF_RUNNING)) {
             mu_drill_set_text(subject, "risk", "is down or has no carrier");
@@ -145,14 +145,14 @@ mu_inventory_add_address(struct mu_inventory *inventory, const char *text, const
         return;
     }
     subject = mu_inventory_add(inventory, "interface", text, MU_DRILL_NEED_REQUIRED);
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     for (const struct ifaddrs *one = list; one; one = one->ifa_next) {
         if (!one->ifa_addr || !one->ifa_netmask || one->ifa_addr->sa_family != family ||
             (one->ifa_flags & IFF_LOOPBACK)) {
             continue;
         }
         if (memcmp(address_bytes(one->ifa_addr, family), address, size) == 0 &&
-            !mu_drill_flag(inventory->task, "active")) {
+            !mu_field_is_true(inventory->task, "active")) {
             mu_drill_set_text(subject, "risk", "the address is already assigned on this node");
         } else if (subnet_match(one, address, size) > longest) {
             longest = subnet_match(one, address, size);
@@ -205,7 +205,7 @@ type_add(struct mu_inventory *inventory, const char *type)
         return;
     }
     subject = mu_inventory_add(inventory, "mount", type, MU_DRILL_NEED_REQUIRED);
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     if (!(known && strstr(known, mu_text_make(arena, "\t%s\n", type))) &&
         access(helper, X_OK) < 0 &&
         mu_inventory_run(inventory, (struct mu_spawn){.argv = argv}, &output) != 0) {
@@ -241,13 +241,13 @@ mu_inventory_add_mount(struct mu_inventory *inventory, const json_t *params)
         directory[end - 1] = '\0';
     }
     subject = mu_inventory_add(inventory, "mount", directory, MU_DRILL_NEED_REQUIRED);
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     if (mu_inventory_skip_automount(inventory, "file", directory)) {
         mu_drill_set_text(subject, "risk", "is mounted on access; remove the automount");
     } else if (is_listed("/etc/fstab", directory)) {
         mu_drill_set_text(subject, "risk", "is mounted at boot; add noauto in /etc/fstab");
     } else if (is_listed("/proc/self/mounts", directory)) {
-        if (!mu_drill_flag(inventory->task, "active")) {
+        if (!mu_field_is_true(inventory->task, "active")) {
             mu_drill_set_text(subject, "risk", "is already mounted");
         }
     } else if (lstat(directory, &status) == 0 &&

@@ -122,10 +122,10 @@ mu_inventory_add_port(struct mu_inventory *inventory, const char *name)
             continue;
         }
         if (covers(json_string_value(bound), name) || covers(name, json_string_value(bound))) {
-            mu_drill_set(subject, "exists", json_true());
+            mu_field_set(subject, "exists", json_true());
         }
     }
-    if (inventory->has_socket_unit && mu_drill_flag(subject, "exists")) {
+    if (inventory->has_socket_unit && mu_field_is_true(subject, "exists")) {
         mu_drill_set_text(subject, "skipped", "is in use, possibly by the service's socket unit");
     }
     json_decref(sockets);
@@ -172,7 +172,7 @@ process_add(struct mu_inventory *inventory, pid_t pid, const json_t *sockets)
         if (*name == '/') {
             mu_inventory_add_socket(inventory, name);
         } else if (*name) {
-            mu_drill_set(mu_inventory_add(inventory, "port", name, MU_DRILL_NEED_REQUIRED),
+            mu_field_set(mu_inventory_add(inventory, "port", name, MU_DRILL_NEED_REQUIRED),
                          "exists", json_true());
         }
     }

@@ -18,7 +18,7 @@ mu_inventory_add_locale(struct mu_inventory *inventory, const char *name, enum m
     locale_t locale = subject ? newlocale(LC_ALL_MASK, name, NULL) : NULL;
 
     if (locale) {
-        mu_drill_set(subject, "exists", json_true());
+        mu_field_set(subject, "exists", json_true());
         freelocale(locale);
     }
 }
@@ -54,13 +54,14 @@ mu_inventory_find_host(struct mu_inventory *inventory, const char *word)
     const char *scheme_end = strstr(word, "://");
     const char *name = scheme_end ? scheme_end + strlen("://") : word;
 
-    if (!mu_drill_flag(inventory->task, "active") || json_object_get(inventory->task, "wanted")) {
+    if (!mu_field_is_true(inventory->task, "active") ||
+        json_object_get(inventory->task, "wanted")) {
         return;
     }
     inventory->hosts = inventory->hosts ? inventory->hosts : hosts_read(inventory);
     name = mu_arena_strndup(inventory->arena, name, strcspn(name, ":/"));
     if (mu_names_is_among(name, inventory->hosts) && !mu_drill_is(inventory->task, "node", name)) {
-        mu_drill_set(mu_inventory_add(inventory, "host", name, MU_DRILL_NEED_POSSIBLE), "exists",
+        mu_field_set(mu_inventory_add(inventory, "host", name, MU_DRILL_NEED_POSSIBLE), "exists",
                      json_true());
     }
 }
@@ -72,7 +73,7 @@ mu_inventory_add_host(struct mu_inventory *inventory, const char *name)
     struct addrinfo *addresses;
 
     if (subject && getaddrinfo(name, NULL, &(struct addrinfo){0}, &addresses) == 0) {
-        mu_drill_set(subject, "exists", json_true());
+        mu_field_set(subject, "exists", json_true());
         freeaddrinfo(addresses);
     }
 }
@@ -86,7 +87,7 @@ mu_inventory_add_nonlocal_bind(struct mu_inventory *inventory, bool is_wanted)
                                                              MU_DRILL_NEED_POSSIBLE)
                                           : NULL;
 
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     mu_drill_set_text(subject, "risk", is_set ? NULL : "is 0, but 1 on the active node");
 }
 
@@ -105,8 +106,8 @@ mu_inventory_note_runtime(struct mu_inventory *inventory, const char *text)
     for (; text && (text = strstr(text, "/run/")); text++) {
         const char *directory = runtime_directory(inventory->arena, text);
 
-        if (!mu_drill_flag(inventory->runtime, directory)) {
-            mu_drill_set(inventory->runtime, directory, json_boolean(!inventory->origin));
+        if (!mu_field_is_true(inventory->runtime, directory)) {
+            mu_field_set(inventory->runtime, directory, json_boolean(!inventory->origin));
         }
     }
 }
@@ -122,7 +123,7 @@ mu_inventory_add_socket(struct mu_inventory *inventory, const char *path)
     }
     directory = runtime_directory(inventory->arena, path);
     if (json_is_false(json_object_get(inventory->runtime, directory))) {
-        mu_drill_set(mu_inventory_add(inventory, "file", directory, MU_DRILL_NEED_POSSIBLE),
+        mu_field_set(mu_inventory_add(inventory, "file", directory, MU_DRILL_NEED_POSSIBLE),
                      "exists", json_true());
     }
 }

@@ -23,7 +23,7 @@ unit_load(struct mu_inventory *inventory, const char *name)
         return NULL;
     }
     text = mu_text_make(inventory->arena, "\n%s", text);
-    mu_drill_set(subject, "exists", json_true());
+    mu_field_set(subject, "exists", json_true());
     if (strstr(text, "\nLoadState=loaded\n")) {
         return text;
     }
@@ -102,7 +102,7 @@ directories_add(struct mu_inventory *inventory, const char *properties)
             const char *path = mu_text_make(inventory->arena, "%s/%s", kinds[i][1], name);
 
             if (!mu_inventory_skip_automount(inventory, "file", path) && access(path, F_OK) < 0) {
-                mu_drill_set(mu_inventory_add(inventory, "file", path, MU_DRILL_NEED_NAMED),
+                mu_field_set(mu_inventory_add(inventory, "file", path, MU_DRILL_NEED_NAMED),
                              "exists", json_true());
             }
         }
@@ -130,7 +130,8 @@ conditions_add(struct mu_inventory *inventory, const char *unit_file)
 static const char *
 risk_find(const struct mu_inventory *inventory, const char *properties)
 {
-    if (strstr(properties, "\nActiveState=active\n") && !mu_drill_flag(inventory->task, "active")) {
+    if (strstr(properties, "\nActiveState=active\n") &&
+        !mu_field_is_true(inventory->task, "active")) {
         return "is already running outside the cluster; stop and disable it";
     }
     return strstr(properties, "\nNeedDaemonReload=yes\n")

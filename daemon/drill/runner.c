@@ -98,7 +98,7 @@ slot_start(struct slot *slot, const json_t *task)
     slot->has_timed_out = false;
     mu_loop_timer_arm(
         &slot->timer,
-        mu_instant_after(mu_clock_now(), mu_drill_number(task, "timeout_ms") + MARGIN_MS));
+        mu_instant_after(mu_clock_now(), mu_field_number(task, "timeout_ms") + MARGIN_MS));
     return 0;
 }
 
@@ -158,7 +158,7 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
     if (!vacant) {
         return error_reply("too many tests at once", "other drills are running, or hang");
     }
-    mu_drill_set(task, "host",
+    mu_field_set(task, "host",
                  json_pack("{s:s, s:s, s:s, s:s, s:I}", "ocf", host->ocf_root, "lsb",
                            host->lsb_folder, "helpers", host->helpers_folder, "secrets",
                            host->secrets_folder, "id", (json_int_t)host->node_id));

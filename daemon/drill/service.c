@@ -151,7 +151,7 @@ mu_drills_receive(struct mu_drills *drills, const char *text)
     json_t *table = json_object_get(document, "table");
     json_t *rows = json_object_get(document, "rows");
 
-    if (state && mu_drill_number(document, "format") == FORMAT) {
+    if (state && mu_field_number(document, "format") == FORMAT) {
         new_failures_log(drills, rows);
         mu_drill_results_enter(drills->table, rows);
         summary_update(drills, state, mu_drill_results_merge(drills->table, table) || rows);
@@ -220,7 +220,7 @@ is_due(const struct mu_drills *drills, int64_t interval_ms)
     if (drills->launched.ms != 0 && mu_clock_now().ms - drills->launched.ms < pause_ms) {
         return false;
     }
-    return mu_drill_number(counts, "failed") > 0 || mu_drill_number(counts, "outdated") > 0 ||
+    return mu_field_number(counts, "failed") > 0 || mu_field_number(counts, "outdated") > 0 ||
            mu_time_parse(mu_drill_text(drills->summary, "at"), &at_ms) < 0 ||
            llabs(mu_clock_wall_ms() - at_ms) >= interval_ms;
 }
@@ -364,7 +364,7 @@ mu_drills_new(const struct mu_drills_config *config)
     (void)mu_text_format(drills->path, sizeof(drills->path), "%s/drill.json",
                          config->state_directory);
     document = json_load_file(drills->path, 0, NULL);
-    if (mu_drill_number(document, "format") == FORMAT) {
+    if (mu_field_number(document, "format") == FORMAT) {
         (void)mu_drill_results_merge(drills->table, json_object_get(document, "table"));
     }
     json_decref(document);

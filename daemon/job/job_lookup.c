@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "replica/state.h"
 #include "sys/clock.h"
 
@@ -240,9 +241,8 @@ mu_job_lookups_take_reply(struct mu_job_lookups *lookups, const struct mu_effect
             continue;
         }
         json = json_loads(reply->facts, 0, NULL);
-        answer = json_string_value(json_object_get(json, "job_results"));
-        answer_take(lookup, answer ? answer : "",
-                    (uint32_t)json_integer_value(json_object_get(json, "successes")));
+        answer = mu_field_text(json, "job_results");
+        answer_take(lookup, answer ? answer : "", (uint32_t)mu_field_number(json, "successes"));
         json_decref(json);
         return true;
     }

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
 #include "daemon/job/job_record.h"
@@ -274,9 +275,7 @@ receiver_start(struct transfer *transfer, const json_t *offer)
                           write(input[1], json_string_value(key), json_string_length(key)) > 0;
 
         (void)close(input[1]);
-        error = is_written ? helper_start(transfer,
-                                          json_integer_value(json_object_get(offer, "port")),
-                                          NULL, input[0])
+        error = is_written ? helper_start(transfer, mu_field_number(offer, "port"), NULL, input[0])
                            : -EBADMSG;
         (void)close(input[0]);
     }

@@ -6,6 +6,7 @@
 
 #include "api/fence_answers.h"
 #include "api/fence_lease.h"
+#include "base/field.h"
 #include "base/panic.h"
 #include "node/fence_schedule.h"
 #include "replica/state.h"
@@ -85,7 +86,7 @@ absent_mark(const struct mu_fence_watch *watch, json_t *ways)
 
     for (size_t i = 0; state && i < json_array_size(ways); i++) {
         json_t *way = json_array_get(ways, i);
-        const char *name = json_string_value(json_object_get(way, "node"));
+        const char *name = mu_field_text(way, "node");
         const struct mu_state_node *node =
             name ? mu_state_find_node_by_name(state, name) : NULL;
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/panic.h"
 #include "daemon/corosync/sensor.h"
 #include "replica/remotes.h"
@@ -62,10 +63,8 @@ disk_announce(void *user)
 {
     struct mu_readings_keeper *keeper = user;
     const char *name = own_name(keeper);
-    const char *announced =
-        name ? json_string_value(json_object_get(keeper->disks, name)) : NULL;
-    const char *fault =
-        json_string_value(json_object_get(keeper->local, "disk"));
+    const char *announced = name ? mu_field_text(keeper->disks, name) : NULL;
+    const char *fault = mu_field_text(keeper->local, "disk");
     json_t *facts;
     char *text;
 

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/limits.h"
 #include "base/text.h"
 
@@ -211,8 +212,8 @@ static bool
 add_message(struct mu_web_action *action, const struct row *row, const json_t *request)
 {
     const json_t *message = json_object_get(request, "message");
-    const char *resource = json_string_value(json_object_get(request, "resource"));
-    const char *node = json_string_value(json_object_get(request, "node"));
+    const char *resource = mu_field_text(request, "resource");
+    const char *node = mu_field_text(request, "node");
     char text[MU_ERRBUF_SIZE * 2];
 
     if (json_string_length(message) > 0) {
@@ -260,7 +261,7 @@ add_arguments(struct mu_web_action *action, const struct row *row, const json_t 
 int
 mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_errbuf *err)
 {
-    const char *verb = json_string_value(json_object_get(request, "do"));
+    const char *verb = mu_field_text(request, "do");
     const struct row *row = NULL;
     const char *key;
 

@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/errbuf.h"
+#include "base/field.h"
 #include "base/text.h"
 #include "client/connection.h"
 #include "daemon/web/account.h"
@@ -139,7 +140,7 @@ ask(int fd, const json_t *question)
         "cib",          "counts", "hello",       "history", "job-output", "jobs",   "load",
         "load-history", "nodes",  "permissions", "plan",    "revisions",  "status", "timeline",
     };
-    const char *name = json_string_value(json_object_get(question, "request"));
+    const char *name = mu_field_text(question, "request");
     struct mu_connection *daemon = NULL;
     struct mu_errbuf err = {0};
     bool is_allowed = false;

@@ -4,17 +4,10 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/text.h"
 
 enum { DEPTH_MAX = 8 }; /* Of a resource below others. */
-
-static const char *
-text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text ? text : "";
-}
 
 static const json_t *
 find(const json_t *list, const char *key, const char *name)
@@ -24,7 +17,7 @@ find(const json_t *list, const char *key, const char *name)
 
     json_array_foreach(list, i, one)
     {
-        if (strcmp(text_of(one, key), name) == 0) {
+        if (strcmp(mu_field_text_or(one, key, ""), name) == 0) {
             return one;
         }
     }
@@ -36,10 +29,10 @@ static bool
 is_part(const json_t *resources, const json_t *one, const char *name)
 {
     for (unsigned depth = 0; one && depth < DEPTH_MAX; depth++) {
-        if (mu_text_is_instance(text_of(one, "id"), name)) {
+        if (mu_text_is_instance(mu_field_text_or(one, "id", ""), name)) {
             return true;
         }
-        one = find(resources, "id", text_of(one, "parent"));
+        one = find(resources, "id", mu_field_text_or(one, "parent", ""));
     }
     return false;
 }
@@ -47,7 +40,7 @@ is_part(const json_t *resources, const json_t *one, const char *name)
 static bool
 is_here(const json_t *one, const char *node, const char *role)
 {
-    const char *has = text_of(one, "role");
+    const char *has = mu_field_text_or(one, "role", "");
     const json_t *name;
     size_t i;
 
@@ -58,7 +51,7 @@ is_here(const json_t *one, const char *node, const char *role)
     json_array_foreach(json_object_get(one, "nodes"), i, name)
     {
         if (strcmp(json_string_value(name), node) == 0) {
-            return !json_is_true(json_object_get(one, "failed"));
+            return !mu_field_is_true(one, "failed");
         }
     }
     return false;
@@ -75,19 +68,19 @@ judge_resource(const json_t *resources, const struct mu_web_ready_question *ques
 
     json_array_foreach(resources, i, one)
     {
-        const char *id = text_of(one, "id");
+        const char *id = mu_field_text_or(one, "id", "");
         size_t length = strcspn(id, ":");
         bool is_found = false;
         const json_t *twin;
         size_t k;
 
-        if (strcmp(text_of(one, "kind"), "primitive") != 0 ||
+        if (strcmp(mu_field_text_or(one, "kind", ""), "primitive") != 0 ||
             !is_part(resources, one, question->resource)) {
             continue;
         }
         json_array_foreach(resources, k, twin)
         {
-            const char *other = text_of(twin, "id");
+            const char *other = mu_field_text_or(twin, "id", "");
 
             is_found |= strncmp(other, id, length) == 0 &&
                         (other[length] == '\0' || other[length] == ':') &&
@@ -120,7 +113,7 @@ mu_web_ready_judge(const json_t *status,
             "invalid role; expected started, promoted or unpromoted");
         return MU_WEB_READY_WRONG;
     }
-    if (!node && json_is_true(json_object_get(status, "nodes_hidden"))) {
+    if (!node && mu_field_is_true(status, "nodes_hidden")) {
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
                        "node not found, or hidden by the ACL roles of "
                        "muster-web; give muster-web a role with: read "
@@ -131,19 +124,18 @@ mu_web_ready_judge(const json_t *status,
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "node not found");
         return MU_WEB_READY_UNKNOWN;
     }
-    if (!json_is_true(json_object_get(cluster, "quorate"))) {
+    if (!mu_field_is_true(cluster, "quorate")) {
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
                        "this partition has no quorum");
         return MU_WEB_READY_NO;
     }
-    if (!json_is_true(json_object_get(node, "online")) ||
-        json_is_true(json_object_get(node, "unclean"))) {
+    if (!mu_field_is_true(node, "online") || mu_field_is_true(node, "unclean")) {
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s is %s", question->node,
-                       text_of(node, "state"));
+                       mu_field_text_or(node, "state", ""));
         return MU_WEB_READY_NO;
     }
     if (!question->resource) {
-        bool is_standby = json_is_true(json_object_get(node, "standby"));
+        bool is_standby = mu_field_is_true(node, "standby");
 
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s is %s", question->node,
                        is_standby ? "in standby" : "online");

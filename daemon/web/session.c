@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "client/connection.h"
 #include "sys/clock.h"
@@ -186,9 +187,8 @@ answer_read(const char *text, struct mu_web_person *person, struct mu_errbuf *er
 {
     json_t *answer = json_loads(text, 0, NULL);
     const json_t *error = json_object_get(answer, "error");
-    const char *name =
-        json_string_value(json_object_get(json_object_get(answer, "result"), "user"));
-    const char *why = json_string_value(json_object_get(error, "text"));
+    const char *name = mu_field_text(json_object_get(answer, "result"), "user");
+    const char *why = mu_field_text(error, "text");
 
     if (name) {
         mu_text_format(person->name, sizeof(person->name), "%s", name);

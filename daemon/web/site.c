@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "daemon/web/action.h"
 #include "daemon/web/page.h"
@@ -344,7 +345,7 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
     const json_t *password = json_object_get(body, "password");
     struct mu_web_person entered;
     struct mu_errbuf err = {0};
-    bool wants_token = json_is_true(json_object_get(body, "token"));
+    bool wants_token = mu_field_is_true(body, "token");
     json_t *login;
     int error;
 

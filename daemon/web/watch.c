@@ -10,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "client/connection.h"
 #include "daemon/web/run.h"
@@ -133,8 +134,7 @@ sight_check(struct mu_connection *ipc, bool *ret_is_restricted)
     int error = mu_connection_request(ipc, "{\"request\":\"permissions\"}", ASK_MS, &text, &err);
     json_t *answer = error ? NULL : json_loads(text, 0, NULL);
 
-    *ret_is_restricted =
-        !json_is_true(json_object_get(json_object_get(answer, "result"), "read_all"));
+    *ret_is_restricted = !mu_field_is_true(json_object_get(answer, "result"), "read_all");
     json_decref(answer);
     free(text);
     return error;
@@ -230,12 +230,12 @@ request(struct mu_web_watch *watch, const char *question)
     result = json_incref(json_object_get(answer, "result"));
     if (!result) {
         const json_t *refusal = json_object_get(answer, "error");
-        const char *why = json_string_value(json_object_get(refusal, "text"));
+        const char *why = mu_field_text(refusal, "text");
 
         mu_text_format(watch->trouble, sizeof(watch->trouble), "%s",
                        why ? why : "no valid response from musterd");
         /* A connection keeps its identity, even one from a failed name service lookup. */
-        if (json_integer_value(json_object_get(refusal, "code")) == -EACCES) {
+        if (mu_field_number(refusal, "code") == -EACCES) {
             mu_connection_close(watch->ipc);
             watch->ipc = NULL;
         }
@@ -267,7 +267,7 @@ status_refresh(struct mu_web_watch *watch)
         return;
     }
     nodes = request(watch, "{\"request\":\"nodes\"}");
-    name = json_string_value(json_object_get(nodes, "local"));
+    name = mu_field_text(nodes, "local");
     mu_text_format(watch->node, sizeof(watch->node), "%s", name ? name : "");
     json_decref(nodes);
 }

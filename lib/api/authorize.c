@@ -7,6 +7,7 @@
 #include "api/authorize_remote.h"
 #include "api/node_query.h"
 #include "api/request.h"
+#include "base/field.h"
 #include "base/text.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
@@ -146,7 +147,7 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
 static bool
 needs_change_right(const struct mu_request_kind *kind, const json_t *request)
 {
-    const char *query = json_string_value(json_object_get(request, "name"));
+    const char *query = mu_field_text(request, "name");
 
     return kind->is_change && (strcmp(kind->name, "survey") != 0 ||
                                mu_node_query_permission(query) != MU_NODE_PERMISSION_READ);

@@ -1,34 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/fence_answers.h"
+
+#include "base/field.h"
 #include "base/phrase.h"
 
 #include <stdbool.h>
 #include <string.h>
 
-static const char *
-text_of(const json_t *object, const char *name)
-{
-    return json_string_value(json_object_get(object, name));
-}
-
 static json_int_t
 level_of(const json_t *way)
 {
-    return json_integer_value(json_object_get(way, "level"));
+    return mu_field_number(way, "level");
 }
 
 /* What is wrong with one device for one node, or null. */
 static const char *
 fault_of(const json_t *way, bool is_member)
 {
-    const char *state = text_of(way, "state");
-    const char *text = text_of(way, "text");
+    const char *state = mu_field_text(way, "state");
+    const char *text = mu_field_text(way, "text");
 
     if (state && strcmp(state, "on") == 0) {
         return NULL;
     }
     if (state && strcmp(state, "off") == 0) {
-        return is_member && !json_is_true(json_object_get(way, "was_away"))
+        return is_member && !mu_field_is_true(way, "was_away")
                    ? "reports the node as off although it is online; check "
                      "pcmk_host_map, or unfence the node"
                    : NULL;
@@ -45,7 +41,7 @@ static void
 way_add(json_t *ways, const json_t *way, const char *node, const char *by,
         bool is_member)
 {
-    const char *target = text_of(way, "node");
+    const char *target = mu_field_text(way, "node");
     const char *fault = fault_of(way, is_member);
 
     if (target && strcmp(target, node) == 0) {
@@ -55,9 +51,8 @@ way_add(json_t *ways, const json_t *way, const char *node, const char *by,
         fault = mu_phrase_translate(&arena, fault);
         (void)json_array_append_new(
             ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*}", "device",
-                            text_of(way, "device"), "level", level_of(way),
-                            "by", by, "state", text_of(way, "state"), "good",
-                            !fault, "text", fault, "lease",
+                            mu_field_text(way, "device"), "level", level_of(way), "by", by, "state",
+                            mu_field_text(way, "state"), "good", !fault, "text", fault, "lease",
                             json_object_get(way, "lease")));
         mu_arena_done(&arena);
     }
@@ -79,7 +74,7 @@ ways_of(const json_t *machines, const char *node, bool is_member)
 
         json_array_foreach(json_object_get(facts, "fencing"), k, way)
         {
-            way_add(ways, way, node, text_of(machine, "node"), is_member);
+            way_add(ways, way, node, mu_field_text(machine, "node"), is_member);
         }
     }
     return ways;
@@ -100,8 +95,8 @@ can_be_fenced(const json_t *ways)
 
         json_array_foreach(ways, k, other)
         {
-            is_good = is_good && (level_of(other) != level_of(one) ||
-                                  json_is_true(json_object_get(other, "good")));
+            is_good =
+                is_good && (level_of(other) != level_of(one) || mu_field_is_true(other, "good"));
         }
         if (is_good) {
             return true;
@@ -120,7 +115,7 @@ hint_of(const json_t *machines, const char *node)
     json_array_foreach(machines, i, machine)
     {
         const json_t *facts = json_object_get(machine, "facts");
-        const char *hint = text_of(json_object_get(facts, "hints"), node);
+        const char *hint = mu_field_text(json_object_get(facts, "hints"), node);
 
         if (hint) {
             return json_pack("s", hint);
@@ -129,10 +124,10 @@ hint_of(const json_t *machines, const char *node)
     /* The node that would run the agent is the one that reports a device. */
     json_array_foreach(machines, i, machine)
     {
-        if (json_is_true(json_object_get(machine, "member")) && text_of(machine, "node") &&
-            !json_is_true(json_object_get(machine, "remote")) &&
+        if (mu_field_is_true(machine, "member") && mu_field_text(machine, "node") &&
+            !mu_field_is_true(machine, "remote") &&
             !json_is_object(json_object_get(machine, "facts"))) {
-            return json_pack("s++", "node \"", text_of(machine, "node"),
+            return json_pack("s++", "node \"", mu_field_text(machine, "node"),
                              "\" did not respond, so its devices were not checked");
         }
     }
@@ -148,10 +143,8 @@ mu_fence_answers_judge(const json_t *machines)
 
     json_array_foreach(machines, i, machine)
     {
-        const char *name = text_of(machine, "node");
-        json_t *ways =
-            ways_of(machines, name ? name : "",
-                    json_is_true(json_object_get(machine, "member")));
+        const char *name = mu_field_text(machine, "node");
+        json_t *ways = ways_of(machines, name ? name : "", mu_field_is_true(machine, "member"));
 
         (void)json_array_append_new(
             nodes, json_pack("{s:s?, s:b, s:o, s:o*}", "node", name,

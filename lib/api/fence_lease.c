@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "model/lease.h"
 #include "replica/fence_lease.h"
@@ -117,7 +118,7 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
 void
 mu_fence_lease_check(json_t *way, const struct mu_state *state)
 {
-    const char *name = json_string_value(json_object_get(way, "node"));
+    const char *name = mu_field_text(way, "node");
     const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
     struct mu_lease_status status;
     struct mu_arena arena;

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "job/spec.h"
@@ -92,7 +93,7 @@ nibble_of(char digit)
 static const char *
 bytes_read(struct mu_arena *arena, const json_t *value)
 {
-    const char *hex = json_string_value(json_object_get(value, "hex"));
+    const char *hex = mu_field_text(value, "hex");
     char *bytes;
 
     if (json_is_string(value)) {
@@ -542,7 +543,7 @@ static int
 tasks_read(const json_t *request, struct mu_arena *arena, struct mu_job_entry *entry,
            struct mu_errbuf *err)
 {
-    const char *tasks = json_string_value(json_object_get(request, "tasks"));
+    const char *tasks = mu_field_text(request, "tasks");
 
     if (!tasks) {
         return 0;
@@ -571,8 +572,8 @@ word_read(const json_t *request, const struct mu_api_credentials *credentials,
                                         [MU_JOB_HOLD] = "hold",
                                         [MU_JOB_RELEASE] = "release",
                                         [MU_JOB_RETRY] = "retry"};
-    const char *word = json_string_value(json_object_get(request, "word"));
-    json_int_t id = json_integer_value(json_object_get(request, "id"));
+    const char *word = mu_field_text(request, "word");
+    json_int_t id = mu_field_number(request, "id");
 
     entry->type = MU_JOB_ENTRY_WORD;
     entry->id = id > 0 ? (uint64_t)id : 0;

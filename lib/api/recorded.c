@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api/response.h"
+#include "base/field.h"
 #include "base/time.h"
 #include "recording/past.h"
 
@@ -12,8 +13,8 @@ int
 mu_recorded_read(const json_t *request, const struct mu_authorize_client *client,
                  struct mu_recorded_query *ret_query, struct mu_errbuf *err)
 {
-    const char *at = json_string_value(json_object_get(request, "at"));
-    const char *name = json_string_value(json_object_get(request, "name"));
+    const char *at = mu_field_text(request, "at");
+    const char *name = mu_field_text(request, "name");
     const struct mu_api_credentials *who = client->who;
 
     *ret_query = (struct mu_recorded_query){

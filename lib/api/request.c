@@ -6,6 +6,7 @@
 
 #include "api/request.h"
 #include "base/digest.h"
+#include "base/field.h"
 #include "base/limits.h"
 #include "base/text.h"
 
@@ -33,7 +34,7 @@ static const struct {
 static const char *
 read_line(const json_t *wish, const char *name, struct mu_arena *scratch)
 {
-    const char *text = json_string_value(json_object_get(wish, name));
+    const char *text = mu_field_text(wish, name);
 
     if (text && strlen(text) > MU_VALUE_SIZE_MAX) {
         text = mu_arena_strndup(scratch, text, MU_VALUE_SIZE_MAX);
@@ -46,8 +47,7 @@ read_line(const json_t *wish, const char *name, struct mu_arena *scratch)
 static const char *
 read_text(const json_t *wish, const char *name, struct mu_arena *scratch)
 {
-    return mu_arena_strdup(scratch,
-                           json_string_value(json_object_get(wish, name)));
+    return mu_arena_strdup(scratch, mu_field_text(wish, name));
 }
 
 int
@@ -55,10 +55,10 @@ mu_request_read(const json_t *wish, const char *user,
                 struct mu_request *ret_request, struct mu_arena *scratch,
                 struct mu_errbuf *err)
 {
-    const char *name = json_string_value(json_object_get(wish, "request"));
+    const char *name = mu_field_text(wish, "request");
     const json_t *xml = json_object_get(wish, "xml");
-    const char *delay = json_string_value(json_object_get(wish, "delay"));
-    const char *source = json_string_value(json_object_get(wish, "source"));
+    const char *delay = mu_field_text(wish, "delay");
+    const char *source = mu_field_text(wish, "source");
     const size_t count = sizeof(wishes) / sizeof(wishes[0]);
     size_t at = 0;
 
@@ -121,9 +121,9 @@ mu_request_complete(const json_t *wish, struct mu_span in_force,
                     struct mu_request *request, struct mu_arena *scratch,
                     struct mu_errbuf *err)
 {
-    const char *digest = json_string_value(json_object_get(wish, "digest"));
-    json_int_t head = json_integer_value(json_object_get(wish, "head"));
-    json_int_t tail = json_integer_value(json_object_get(wish, "tail"));
+    const char *digest = mu_field_text(wish, "digest");
+    json_int_t head = mu_field_number(wish, "head");
+    json_int_t tail = mu_field_number(wish, "tail");
     const struct mu_span middle = request->xml;
     char found[MU_DIGEST_TEXT_SIZE] = "";
 

@@ -6,6 +6,7 @@
 
 #include "api/authorize.h"
 #include "api/node_query.h"
+#include "base/field.h"
 #include "model/names.h"
 
 enum {
@@ -27,7 +28,7 @@ mu_request_cost_applies_roles(const struct mu_state *state, const struct mu_api_
 {
     /* A partial update by a restricted client is refused at once. */
     bool is_partial = json_string_length(json_object_get(request, "digest")) > 0 &&
-                      json_integer_value(json_object_get(request, "head")) != 0;
+                      mu_field_number(request, "head") != 0;
     enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
 
     /* A frugal view has shown that the rules are cheap for the configuration. */

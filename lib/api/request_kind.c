@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/panic.h"
 
 #define TEXT(name) {name, MU_API_TEXT, false}
@@ -159,7 +160,7 @@ int
 mu_request_kind_find(const json_t *request, const struct mu_request_kind **ret_kind,
                      struct mu_errbuf *err)
 {
-    const char *name = json_string_value(json_object_get(request, "request"));
+    const char *name = mu_field_text(request, "request");
 
     if (!name) {
         mu_errbuf_set(err, "invalid request: missing field \"request\"");

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/schedule_request.h"
+#include "base/field.h"
 #include "base/text.h"
 #include "job/schedule_config.h"
 #include "model/exposure.h"
@@ -124,7 +125,7 @@ mu_schedule_remote_read(const struct mu_schedule_reader *reader, const struct mu
                         struct mu_job_entry *ret_entry)
 {
     const json_t *asked = json_object_get(request, "job");
-    const char *series = json_string_value(json_object_get(asked, "series"));
+    const char *series = mu_field_text(asked, "series");
     const struct mu_series_name name = mu_series_name_split(series ? series : "");
     const struct mu_state_node *node = mu_state_find_node_by_name(state, who->remote_node);
     uint32_t resource =

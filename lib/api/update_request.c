@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/job_request.h"
+#include "base/field.h"
 #include "base/text.h"
 #include "replica/body.h"
 
@@ -189,7 +190,7 @@ mu_update_request_read(const json_t *request, const struct mu_state *state, stru
                        struct mu_job_entry *ret_entry, struct mu_errbuf *err)
 {
     static const char *const actions[] = {"start", "pause", "resume", "skip", "abort"};
-    const char *name = json_string_value(json_object_get(request, "action"));
+    const char *name = mu_field_text(request, "action");
     json_t *json = json_object_get(request, "update");
     struct mu_update update = {.id = state->jobs.update.id + 1};
     unsigned action = MU_UPDATE_START;

@@ -140,8 +140,8 @@ excuse_find(const struct evaluation *evaluation, const json_t *own, const json_t
                    : NULL;
     }
     mount = mount ? mount : mount_of(site, active);
-    if (!mount && !mu_drill_flag(own, "exists") &&
-        (mu_drill_flag(active, "pooled") ||
+    if (!mount && !mu_field_is_true(own, "exists") &&
+        (mu_field_is_true(active, "pooled") ||
          mu_names_is_among(mu_drill_text(own, "check"), "device interface"))) {
         return site->supplier;
     }
@@ -176,7 +176,7 @@ port_evaluate(const struct mu_drill_site *site, const json_t *own)
     if (site->is_active) {
         return (struct outcome){PASSED, NULL};
     }
-    if (mu_drill_flag(own, "exists")) {
+    if (mu_field_is_true(own, "exists")) {
         return (struct outcome){FAILED, "is already in use; \"ss -lntup\" shows the process"};
     }
     for (size_t i = 0; i < site->addresses.count; i++) {
@@ -214,7 +214,7 @@ presence_compare(const struct evaluation *evaluation, const json_t *own, const j
         return (struct outcome){
             WARNING, mu_text_make(arena, "is in the group %s only on the active node", group)};
     }
-    if (differs(own, active, "empty") && mu_drill_flag(own, "empty")) {
+    if (differs(own, active, "empty") && mu_field_is_true(own, "empty")) {
         return (struct outcome){WARNING, "is empty, but has files on the active node"};
     }
     if (differs(own, active, "size")) {
@@ -224,8 +224,8 @@ presence_compare(const struct evaluation *evaluation, const json_t *own, const j
         !json_equal(json_object_get(own, "neutral"), json_object_get(active, "neutral"))) {
         return (struct outcome){WARNING, "differs from the active node's"};
     }
-    if (evaluation->reference && !mu_drill_flag(active, "exists") &&
-        mu_drill_flag(own, "matched")) {
+    if (evaluation->reference && !mu_field_is_true(active, "exists") &&
+        mu_field_is_true(own, "matched")) {
         return (struct outcome){WARNING, "is included here, but not on the active node"};
     }
     /* The active node does not prove that this fault is harmless: it might be newer than the start. */
@@ -241,15 +241,15 @@ subject_evaluate(const struct evaluation *evaluation, const json_t *own, const j
 {
     const char *excuse = excuse_find(evaluation, own, active);
     const char *fault = mu_drill_text(own, "fault");
-    int64_t need = mu_drill_number(own, "need");
+    int64_t need = mu_field_number(own, "need");
 
     /* A file on shared storage will be the same file here, with the same references. */
     if (need == MU_DRILL_NEED_FOREIGN &&
         mount_find(evaluation->site, mu_drill_text(active, "origin"))) {
-        need = mu_drill_number(active, "need");
+        need = mu_field_number(active, "need");
     }
-    if (need < MU_DRILL_NEED_REQUIRED && !mu_drill_flag(own, "exists") &&
-        !mu_drill_flag(active, "exists")) {
+    if (need < MU_DRILL_NEED_REQUIRED && !mu_field_is_true(own, "exists") &&
+        !mu_field_is_true(active, "exists")) {
         return need == MU_DRILL_NEED_DIRECT && !evaluation->reference && !excuse
                    ? (struct outcome){UNTESTED, "not found, but the start might create it"}
                    : (struct outcome){IRRELEVANT, NULL};
@@ -265,19 +265,20 @@ subject_evaluate(const struct evaluation *evaluation, const json_t *own, const j
     if (mu_drill_is(own, "check", "port")) {
         return port_evaluate(evaluation->site, own);
     }
-    if (*fault && !mu_drill_flag(own, "tolerable")) {
+    if (*fault && !mu_field_is_true(own, "tolerable")) {
         return (struct outcome){need >= MU_DRILL_NEED_NAMED ? FAILED : WARNING, fault};
     }
     /* A service can have its own library path, or only read a directory. */
     if (*fault && evaluation->reference && !mu_drill_is(active, "fault", fault)) {
         return (struct outcome){need >= MU_DRILL_NEED_NAMED ? FAILED : WARNING, fault};
     }
-    if (!mu_drill_flag(own, "exists")) {
+    if (!mu_field_is_true(own, "exists")) {
         /* A running instance has started without it, and a start can create a directory. That is
          * not assumed for logs if an excused validate-all might hide the error. */
-        bool is_certain = need >= MU_DRILL_NEED_NAMED && !evaluation->site->is_active &&
-                          (need == MU_DRILL_NEED_REQUIRED || !mu_drill_flag(active, "directory") ||
-                           (evaluation->is_invalid && mu_drill_flag(own, "logs")));
+        bool is_certain =
+            need >= MU_DRILL_NEED_NAMED && !evaluation->site->is_active &&
+            (need == MU_DRILL_NEED_REQUIRED || !mu_field_is_true(active, "directory") ||
+             (evaluation->is_invalid && mu_field_is_true(own, "logs")));
 
         return (struct outcome){is_certain ? FAILED : WARNING, "not found"};
     }
@@ -299,7 +300,7 @@ mounts_note(struct evaluation *evaluation, json_t *inventory)
         if (mount &&
             (!json_object_get(subject, "origin") ||
              !mount_find(evaluation->site, mu_drill_text(subject, "name"))) &&
-            mu_drill_number(subject, "need") != MU_DRILL_NEED_FOREIGN) {
+            mu_field_number(subject, "need") != MU_DRILL_NEED_FOREIGN) {
             evaluation->direct_mount = mount;
         }
         evaluation->used_mount = mount ? mount : evaluation->used_mount;
@@ -343,7 +344,7 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
     {
         if (json_object_get(own, "skipped") && !json_object_get(inventory, key) &&
             !mu_drill_is(own, "check", "validate-all")) {
-            mu_drill_set(inventory, key, json_incref(own));
+            mu_field_set(inventory, key, json_incref(own));
         }
     }
     json_object_foreach(inventory, key, own)
@@ -356,7 +357,7 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
         if (outcome.level >= WARNING && mu_drill_is_accepted(site, check, name)) {
             outcome.level = ACCEPTED;
         }
-        if (outcome.level == FAILED && mu_drill_flag(own, "fatal")) {
+        if (outcome.level == FAILED && mu_field_is_true(own, "fatal")) {
             is_fatal = true;
             outcome.text = mu_text_make(
                 arena, "%s; after such a start no other node is tried, so fix it or ban this node",

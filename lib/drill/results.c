@@ -102,22 +102,21 @@ mu_drill_results_add(json_t *table, const json_t *test, const struct mu_snapshot
     const char *node = mu_drill_text(test, "node");
     uint32_t index = mu_config_find_resource(snapshot->config, resource);
 
-    mu_drill_set(table, mu_text_make(arena, "%s %s", resource, node),
+    mu_field_set(table, mu_text_make(arena, "%s %s", resource, node),
                  json_pack("{s:s, s:s, s:s, s:s*, s:I, s:s, s:b, s:b, s:s}", "resource", resource,
-                           "node", node,
-                           "result", mu_drill_text(test, "result"), "checks",
+                           "node", node, "result", mu_drill_text(test, "result"), "checks",
                            checks_name(test, arena), "at", (json_int_t)snapshot->now_ms,
                            "definition", definition_of(snapshot->config, index, arena), "compared",
                            *mu_drill_text(test, "compared_with") != '\0', "fatal",
-                           mu_drill_flag(test, "fatal"), "files",
+                           mu_field_is_true(test, "fatal"), "files",
                            files_of(snapshot->config, index, arena)));
 }
 
 static bool
 is_valid(const json_t *row)
 {
-    return mu_drill_number(row, "at") > 0 && mu_drill_number(row, "at") < TIME_MAX_MS &&
-           mu_drill_number(row, "serial") < TIME_MAX_MS;
+    return mu_field_number(row, "at") > 0 && mu_field_number(row, "at") < TIME_MAX_MS &&
+           mu_field_number(row, "serial") < TIME_MAX_MS;
 }
 
 /* Returns whether the test of 'row' could not have repeated the finding 'old'. */
@@ -125,8 +124,8 @@ static bool
 is_weaker(const json_t *row, const json_t *old)
 {
     return mu_drill_is(row, "result", "not tested") ||
-           (mu_drill_is(old, "result", "failed") && mu_drill_flag(old, "compared") &&
-            !mu_drill_flag(row, "compared") && !mu_drill_is(row, "result", "none") &&
+           (mu_drill_is(old, "result", "failed") && mu_field_is_true(old, "compared") &&
+            !mu_field_is_true(row, "compared") && !mu_drill_is(row, "result", "none") &&
             mu_drill_is(row, "definition", mu_drill_text(old, "definition")));
 }
 
@@ -139,12 +138,12 @@ mu_drill_results_enter(json_t *table, json_t *rows)
     json_object_foreach(rows, key, row)
     {
         const json_t *old = json_object_get(table, key);
-        int64_t serial = mu_drill_number(old, "serial") + 1;
-        int64_t at_ms = mu_drill_number(row, "at");
+        int64_t serial = mu_field_number(old, "serial") + 1;
+        int64_t at_ms = mu_field_number(row, "at");
 
         if (is_valid(row) && !(is_finding(old) && is_weaker(row, old))) {
-            mu_drill_set(row, "serial", json_integer(serial > at_ms ? serial : at_ms));
-            mu_drill_set(table, key, json_incref(row));
+            mu_field_set(row, "serial", json_integer(serial > at_ms ? serial : at_ms));
+            mu_field_set(table, key, json_incref(row));
         }
     }
 }
@@ -158,9 +157,9 @@ mu_drill_results_merge(json_t *table, json_t *other)
 
     json_object_foreach(other, key, row)
     {
-        if (is_valid(row) && mu_drill_number(row, "serial") >
-                                 mu_drill_number(json_object_get(table, key), "serial")) {
-            mu_drill_set(table, key, json_incref(row));
+        if (is_valid(row) && mu_field_number(row, "serial") >
+                                 mu_field_number(json_object_get(table, key), "serial")) {
+            mu_field_set(table, key, json_incref(row));
             is_changed = true;
         }
     }
@@ -177,7 +176,7 @@ has_started_since(const struct mu_state *state, const struct mu_state_node *node
 
     return last && mu_names_is_among(last->op.name, "start promote migrate_from") &&
            last->status == MU_OP_STATUS_DONE && last->rc == MU_RC_OK &&
-           last->changed_ms > mu_drill_number(row, "at");
+           last->changed_ms > mu_field_number(row, "at");
 }
 
 bool
@@ -199,7 +198,7 @@ mu_drill_results_expire(json_t *table, const struct mu_state *state)
             is_changed = true;
         } else if (mu_drill_is(row, "result", "failed") && has_started_since(state, node, row)) {
             mu_drill_set_text(row, "result", "outdated");
-            mu_drill_set(row, "serial", json_integer(mu_drill_number(row, "serial") + 1));
+            mu_field_set(row, "serial", json_integer(mu_field_number(row, "serial") + 1));
             is_changed = true;
         }
     }
@@ -219,7 +218,7 @@ static void
 count_raise(json_t *counts, const char *name)
 {
     if (json_object_get(counts, name)) {
-        mu_drill_set(counts, name, json_integer(mu_drill_number(counts, name) + 1));
+        mu_field_set(counts, name, json_integer(mu_field_number(counts, name) + 1));
     }
 }
 
@@ -256,7 +255,7 @@ mu_drill_results_summarize(json_t *table, const struct mu_config *config, struct
     json_object_foreach(table, key, row)
     {
         uint32_t index = mu_config_find_resource(config, mu_drill_text(row, "resource"));
-        int64_t at_ms = mu_drill_number(row, "at");
+        int64_t at_ms = mu_field_number(row, "at");
 
         if (index == MU_CONFIG_NONE) {
             continue;
@@ -275,11 +274,11 @@ mu_drill_results_summarize(json_t *table, const struct mu_config *config, struct
         count_raise(counts, mu_drill_text(row, "result"));
         if (is_finding(row)) {
             (void)json_array_append_new(
-                findings, json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "resource",
-                                    config->resources[index].id, "node", mu_drill_text(row, "node"),
-                                    "result", mu_drill_text(row, "result"), "text",
-                                    mu_drill_text(row, "checks"), "at", time_build(at_ms), "fatal",
-                                    mu_drill_flag(row, "fatal")));
+                findings,
+                json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "resource", config->resources[index].id,
+                          "node", mu_drill_text(row, "node"), "result",
+                          mu_drill_text(row, "result"), "text", mu_drill_text(row, "checks"), "at",
+                          time_build(at_ms), "fatal", mu_field_is_true(row, "fatal")));
         }
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {

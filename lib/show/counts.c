@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/text.h"
 
 static const int64_t steps_ms[MU_COUNTS_STEPS_COUNT] = {
@@ -55,13 +56,13 @@ mu_counts_add_notes(struct mu_counts *counts, const json_t *notes)
     json_array_foreach(notes, i, note)
     {
         const json_t *operation = json_object_get(note, "operation");
-        const char *kind = json_string_value(json_object_get(note, "kind"));
-        const char *task = json_string_value(json_object_get(operation, "task"));
+        const char *kind = mu_field_text(note, "kind");
+        const char *task = mu_field_text(operation, "task");
 
         if (kind && task) {
             add(row_get(counts, strcmp(kind, "fencing") == 0 ? kind : "operation", task,
-                        json_is_true(json_object_get(operation, "ok"))),
-                json_integer_value(json_object_get(operation, "ms")));
+                        mu_field_is_true(operation, "ok")),
+                mu_field_number(operation, "ms"));
         }
     }
 }

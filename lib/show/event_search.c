@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "model/names.h"
@@ -15,18 +16,12 @@ enum { LIMIT_DEFAULT = 100, TEXT_LENGTH_MAX = 256, LIST_LENGTH_MAX = 8192, KIND_
 static const char KINDS[] = "balance begin configuration coordinator drill fencing job lease node "
                             "plan resilience result update view";
 
-static const char *
-text_of(const json_t *object, const char *key)
-{
-    return json_string_value(json_object_get(object, key));
-}
-
 /* An empty filter is no filter. */
 static int
 filter_read(const json_t *request, const char *key, size_t length_max, const char **ret_text,
             struct mu_errbuf *err)
 {
-    const char *text = text_of(request, key);
+    const char *text = mu_field_text(request, key);
 
     if (text && strlen(text) > length_max) {
         mu_errbuf_set(err, "invalid value for \"%s\": expected at most %zu bytes", key, length_max);
@@ -39,7 +34,7 @@ filter_read(const json_t *request, const char *key, size_t length_max, const cha
 static int
 time_read(const json_t *request, const char *key, int64_t *ret_ms, struct mu_errbuf *err)
 {
-    const char *text = text_of(request, key);
+    const char *text = mu_field_text(request, key);
 
     if (text && mu_time_parse(text, ret_ms) < 0) {
         mu_errbuf_set(err, "invalid value for \"%s\": expected a time such as 2026-11-22T09:00:00Z",
@@ -112,12 +107,11 @@ static bool
 is_routine(const json_t *event)
 {
     const json_t *operation = json_object_get(event, "operation");
-    const char *kind = text_of(event, "kind");
-    const char *task = text_of(operation, "task");
+    const char *kind = mu_field_text(event, "kind");
+    const char *task = mu_field_text(operation, "task");
 
     return (kind && mu_names_is_among(kind, "begin plan")) ||
-           (task && mu_names_is_among(task, "monitor notify") &&
-            json_is_true(json_object_get(operation, "ok")));
+           (task && mu_names_is_among(task, "monitor notify") && mu_field_is_true(operation, "ok"));
 }
 
 static bool
@@ -126,7 +120,7 @@ is_in_period(const struct mu_event_search *search, const json_t *event)
     int64_t at_ms;
 
     return (search->since_ms == INT64_MIN && search->until_ms == INT64_MAX) ||
-           (mu_time_parse(text_of(event, "at"), &at_ms) == 0 && at_ms >= search->since_ms &&
+           (mu_time_parse(mu_field_text(event, "at"), &at_ms) == 0 && at_ms >= search->since_ms &&
             at_ms <= search->until_ms);
 }
 
@@ -171,12 +165,13 @@ is_visible(const json_t *event, const struct mu_acl_view *view)
 static bool
 is_match(const struct mu_event_search *search, const json_t *event, const struct mu_acl_view *view)
 {
-    return json_integer_value(json_object_get(event, "number")) < search->before &&
-           is_visible(event, view) && !(search->skips_routine && is_routine(event)) &&
-           is_listed(search->kinds, text_of(event, "kind")) &&
-           is_listed(search->nodes, text_of(event, "node")) &&
-           is_listed(search->resources, text_of(event, "resource")) &&
-           (!search->chain || mu_text_equal_or_null(search->chain, text_of(event, "chain"))) &&
+    return mu_field_number(event, "number") < search->before && is_visible(event, view) &&
+           !(search->skips_routine && is_routine(event)) &&
+           is_listed(search->kinds, mu_field_text(event, "kind")) &&
+           is_listed(search->nodes, mu_field_text(event, "node")) &&
+           is_listed(search->resources, mu_field_text(event, "resource")) &&
+           (!search->chain ||
+            mu_text_equal_or_null(search->chain, mu_field_text(event, "chain"))) &&
            is_in_period(search, event) && (!search->text || has_terms(event, search->text, view));
 }
 
@@ -204,5 +199,5 @@ mu_event_search_run(const struct mu_event_search *search, const json_t *events,
         oldest++;
     }
     return json_pack("{s:o, s:O?, s:s?}", "notes", page, "next", next, "oldest",
-                     text_of(json_array_get(events, oldest), "at"));
+                     mu_field_text(json_array_get(events, oldest), "at"));
 }

@@ -4,17 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/phrase.h"
 #include "job/spec.h"
 #include "show/show.h"
 
 enum { RANGES_COUNT_MAX = 1000 };
-
-static void
-put(json_t *object, const char *name, json_t *value)
-{
-    (void)json_object_set_new(object, name, value);
-}
 
 json_t *
 mu_show_job_text(const char *text, struct mu_arena *scratch)
@@ -38,28 +33,28 @@ summary_json(const struct mu_job *job, struct mu_arena *scratch)
     const char *state = job->running > 0 ? "running" : "waiting";
     json_t *row = json_object();
 
-    put(row, "id", json_integer((json_int_t)job->id));
-    put(row, "name", mu_show_job_text(job->name, scratch));
-    put(row, "user", mu_show_job_text(job->user, scratch));
-    put(row, "state", json_string(job->ended_ms ? "ended" : state));
-    put(row, "outcome", json_pack("s?", mu_job_outcome_name(mu_job_outcome(job))));
-    put(row, "held", json_boolean(job->is_held));
-    put(row, "reason", json_null());
-    put(row, "queue", mu_show_job_text(job->queue, scratch));
-    put(row, "priority", json_integer(job->priority));
-    put(row, "schedule", mu_show_job_text(job->series, scratch));
-    put(row, "submitted", mu_show_time(job->submitted_ms));
-    put(row, "ended", mu_show_time(job->ended_ms));
-    put(row, "parts", parts_json(job));
-    put(row, "runs", json_array());
-    put(row, "node", mu_show_job_text(job->node, scratch));
-    put(row, "resource", mu_show_job_text(job->resource, scratch));
-    put(row, "once", json_boolean(job->is_once));
+    mu_field_set(row, "id", json_integer((json_int_t)job->id));
+    mu_field_set(row, "name", mu_show_job_text(job->name, scratch));
+    mu_field_set(row, "user", mu_show_job_text(job->user, scratch));
+    mu_field_set(row, "state", json_string(job->ended_ms ? "ended" : state));
+    mu_field_set(row, "outcome", json_pack("s?", mu_job_outcome_name(mu_job_outcome(job))));
+    mu_field_set(row, "held", json_boolean(job->is_held));
+    mu_field_set(row, "reason", json_null());
+    mu_field_set(row, "queue", mu_show_job_text(job->queue, scratch));
+    mu_field_set(row, "priority", json_integer(job->priority));
+    mu_field_set(row, "schedule", mu_show_job_text(job->series, scratch));
+    mu_field_set(row, "submitted", mu_show_time(job->submitted_ms));
+    mu_field_set(row, "ended", mu_show_time(job->ended_ms));
+    mu_field_set(row, "parts", parts_json(job));
+    mu_field_set(row, "runs", json_array());
+    mu_field_set(row, "node", mu_show_job_text(job->node, scratch));
+    mu_field_set(row, "resource", mu_show_job_text(job->resource, scratch));
+    mu_field_set(row, "once", json_boolean(job->is_once));
     if (job->unmet != 0 && job->ended_ms != 0) {
-        put(row, "unmet", json_integer((json_int_t)job->unmet));
+        mu_field_set(row, "unmet", json_integer((json_int_t)job->unmet));
     }
     if (job->has_expired && job->ended_ms != 0) {
-        put(row, "expired", json_true());
+        mu_field_set(row, "expired", json_true());
     }
     return row;
 }
@@ -79,13 +74,13 @@ spec_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
         for (uint32_t i = 0; i < spec.environment_count; i++) {
             (void)json_array_append_new(names, mu_show_job_text(spec.environment[i].name, scratch));
         }
-        put(row, "folder", mu_show_job_text(spec.folder, scratch));
-        put(row, "output", mu_show_job_text(spec.output, scratch));
-        put(row, "output_pattern", json_boolean(spec.is_output_pattern));
-        put(row, "script_size", json_integer((json_int_t)strlen(spec.script)));
+        mu_field_set(row, "folder", mu_show_job_text(spec.folder, scratch));
+        mu_field_set(row, "output", mu_show_job_text(spec.output, scratch));
+        mu_field_set(row, "output_pattern", json_boolean(spec.is_output_pattern));
+        mu_field_set(row, "script_size", json_integer((json_int_t)strlen(spec.script)));
     }
-    put(row, "command", words);
-    put(row, "environment", names);
+    mu_field_set(row, "command", words);
+    mu_field_set(row, "environment", names);
 }
 
 static void
@@ -96,7 +91,7 @@ after_put(json_t *row, const struct mu_job *job)
                                        [MU_JOB_AFTER_ANY] = "after_any"};
 
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-        put(row, keys[i], json_array());
+        mu_field_set(row, keys[i], json_array());
     }
     for (uint32_t i = 0; i < job->after_count; i++) {
         (void)json_array_append_new(json_object_get(row, keys[job->after_kinds[i]]),
@@ -123,8 +118,8 @@ unsuccessful_put(json_t *row, const struct mu_job *job)
                                     json_pack("[I, I]", (json_int_t)mu_job_task_index(job, first),
                                               (json_int_t)mu_job_task_index(job, end - 1)));
     }
-    put(row, "unsuccessful", ranges);
-    put(row, "unsuccessful_truncated", json_boolean(at < failed->count));
+    mu_field_set(row, "unsuccessful", ranges);
+    mu_field_set(row, "unsuccessful_truncated", json_boolean(at < failed->count));
 }
 
 static void
@@ -133,22 +128,22 @@ details_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
     json_t *needs = json_object();
 
     for (uint32_t i = 0; i < job->needs_count; i++) {
-        put(needs, mu_text_clean(scratch, job->needs[i].name, MU_TEXT_LINE),
-            json_integer(job->needs[i].amount));
+        mu_field_set(needs, mu_text_clean(scratch, job->needs[i].name, MU_TEXT_LINE),
+                     json_integer(job->needs[i].amount));
     }
     spec_put(row, job, scratch);
-    put(row, "needs", needs);
+    mu_field_set(row, "needs", needs);
     after_put(row, job);
-    put(row, "first_index", json_integer(mu_job_task_index(job, 1)));
-    put(row, "index_step", json_integer(job->index_step > 0 ? job->index_step : 1));
-    put(row, "at_once", json_integer(job->at_once));
-    put(row, "retries", json_integer(job->retries));
-    put(row, "retry_delay_ms", json_integer(job->retry_delay_ms));
-    put(row, "limit_ms", json_integer(job->limit_ms));
-    put(row, "not_before", mu_show_time(job->not_before_ms));
-    put(row, "begin_by", mu_show_time(job->begin_by_ms));
-    put(row, "due", mu_show_time(job->due_ms));
-    put(row, "manual", json_boolean(job->is_manual));
+    mu_field_set(row, "first_index", json_integer(mu_job_task_index(job, 1)));
+    mu_field_set(row, "index_step", json_integer(job->index_step > 0 ? job->index_step : 1));
+    mu_field_set(row, "at_once", json_integer(job->at_once));
+    mu_field_set(row, "retries", json_integer(job->retries));
+    mu_field_set(row, "retry_delay_ms", json_integer(job->retry_delay_ms));
+    mu_field_set(row, "limit_ms", json_integer(job->limit_ms));
+    mu_field_set(row, "not_before", mu_show_time(job->not_before_ms));
+    mu_field_set(row, "begin_by", mu_show_time(job->begin_by_ms));
+    mu_field_set(row, "due", mu_show_time(job->due_ms));
+    mu_field_set(row, "manual", json_boolean(job->is_manual));
     unsuccessful_put(row, job);
 }
 
@@ -212,8 +207,8 @@ mu_show_job_redact(json_t *row)
     (void)json_object_del(row, "output");
     (void)json_object_del(row, "output_pattern");
     (void)json_object_del(row, "script_size");
-    put(row, "command", json_array());
-    put(row, "environment", json_array());
+    mu_field_set(row, "command", json_array());
+    mu_field_set(row, "environment", json_array());
 }
 
 json_t *
@@ -245,7 +240,7 @@ might_be_unsuccessful(const json_t *row, uint32_t index)
             return index >= json_integer_value(json_array_get(range, 0));
         }
     }
-    return !ranges || json_is_true(json_object_get(row, "unsuccessful_truncated"));
+    return !ranges || mu_field_is_true(row, "unsuccessful_truncated");
 }
 
 const struct mu_job_end *
@@ -253,7 +248,7 @@ mu_show_job_failure(const json_t *row, const struct mu_job_results *results)
 {
     const struct mu_job_end *first = NULL;
 
-    if (json_integer_value(json_object_get(json_object_get(row, "parts"), "failed")) == 0) {
+    if (mu_field_number(json_object_get(row, "parts"), "failed") == 0) {
         return NULL;
     }
     for (size_t i = 0; i < results->ends.count; i++) {

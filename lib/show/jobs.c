@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "load/load.h"
@@ -23,12 +24,6 @@ struct view {
     struct mu_job_scene scene;
     const char *why_unstored; /* Why the job table cannot change, or null. */
 };
-
-static void
-put(json_t *object, const char *name, json_t *value)
-{
-    (void)json_object_set_new(object, name, value);
-}
 
 static json_t *
 number_json(int64_t number, bool is_known)
@@ -86,7 +81,7 @@ reason_put(const struct view *view, const struct mu_job *job, json_t *row)
         why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
     }
     if (why) {
-        put(row, "reason", mu_show_job_text(why, view->scratch));
+        mu_field_set(row, "reason", mu_show_job_text(why, view->scratch));
     }
 }
 
@@ -139,7 +134,7 @@ table_list(const struct view *view, json_t *rows)
             struct mu_job_end end = *failures[i];
 
             end.part = mu_job_task_index(job, end.part);
-            put(row, "failure", mu_show_job_end(view->state, &end, view->scratch));
+            mu_field_set(row, "failure", mu_show_job_end(view->state, &end, view->scratch));
         }
         (void)json_array_append_new(rows, row);
     }
@@ -165,14 +160,14 @@ archive_list(const struct view *view, json_t *rows)
             continue;
         }
         row = job ? mu_show_job_row(job, false, view->scratch) : mu_show_job_load(results);
-        schedule = json_string_value(json_object_get(row, "schedule"));
+        schedule = mu_field_text(row, "schedule");
         if (!row || (call->schedule && !mu_text_equal_or_null(call->schedule, schedule))) {
             json_decref(row);
             continue;
         }
         failure = mu_show_job_failure(row, results);
         if (failure) {
-            put(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
+            mu_field_set(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
         }
         (void)json_array_append_new(rows, row);
     }
@@ -195,15 +190,15 @@ ends_put(const struct view *view, const struct mu_job_results *results, json_t *
     for (size_t i = 0; i < count; i++) {
         (void)json_array_append_new(ends, mu_show_job_end(view->state, by_age[i], view->scratch));
     }
-    put(row, "ends", ends);
-    put(row, "ends_omitted", json_integer((json_int_t)(results->ends_total - count)));
+    mu_field_set(row, "ends", ends);
+    mu_field_set(row, "ends_omitted", json_integer((json_int_t)(results->ends_total - count)));
 }
 
 /* The exit status is null while the job has not finished, and if the run that failed is unknown. */
 static void
 status_put(const struct view *view, const struct mu_job_results *results, json_t *row)
 {
-    const char *outcome = json_string_value(json_object_get(row, "outcome"));
+    const char *outcome = mu_field_text(row, "outcome");
     const struct mu_job_end *failure = mu_show_job_failure(row, results);
     json_t *status = json_null();
 
@@ -214,9 +209,9 @@ status_put(const struct view *view, const struct mu_job_results *results, json_t
     } else if (outcome) {
         status = json_integer(MU_JOB_STATUS_NO_OUTCOME);
     }
-    put(row, "exit_status", status);
+    mu_field_set(row, "exit_status", status);
     if (failure) {
-        put(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
+        mu_field_set(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
     }
 }
 
@@ -291,9 +286,9 @@ one_add(const struct view *view, json_t *rows)
     if (!is_own(call, results)) {
         mu_show_job_redact(row);
     }
-    put(row, "usage", usage_json(view, job));
+    mu_field_set(row, "usage", usage_json(view, job));
     if (query->first == query->last) {
-        put(row, "task", task_json(job, row, last));
+        mu_field_set(row, "task", task_json(job, row, last));
     } else if (query->first == 0 && query->last == UINT32_MAX) {
         status_put(view, results, row);
     }
@@ -335,16 +330,19 @@ series_json(const struct view *view, const struct mu_job_series *series)
 {
     json_t *one = json_object();
 
-    put(one, "name", mu_show_job_text(series->name, view->scratch));
-    put(one, "newest_due_ms",
-        number_json(series->newest_due_ms, series->newest_due_ms != INT64_MIN));
-    put(one, "next_due_ms", number_json(series->next_due_ms, series->next_due_ms != 0));
-    put(one, "calendar", mu_show_job_text(series->calendar ? series->calendar : "", view->scratch));
-    put(one, "last_job", number_json((int64_t)series->last_job, series->last_job != 0));
-    put(one, "last_outcome", json_pack("s?", mu_job_outcome_name(series->last_outcome)));
-    put(one, "last_status", number_json(series->last_status, series->last_job != 0));
-    put(one, "last_ended_ms", number_json(series->last_ended_ms, series->last_ended_ms != 0));
-    put(one, "last_success_ms", number_json(series->last_success_ms, series->last_success_ms != 0));
+    mu_field_set(one, "name", mu_show_job_text(series->name, view->scratch));
+    mu_field_set(one, "newest_due_ms",
+                 number_json(series->newest_due_ms, series->newest_due_ms != INT64_MIN));
+    mu_field_set(one, "next_due_ms", number_json(series->next_due_ms, series->next_due_ms != 0));
+    mu_field_set(one, "calendar",
+                 mu_show_job_text(series->calendar ? series->calendar : "", view->scratch));
+    mu_field_set(one, "last_job", number_json((int64_t)series->last_job, series->last_job != 0));
+    mu_field_set(one, "last_outcome", json_pack("s?", mu_job_outcome_name(series->last_outcome)));
+    mu_field_set(one, "last_status", number_json(series->last_status, series->last_job != 0));
+    mu_field_set(one, "last_ended_ms",
+                 number_json(series->last_ended_ms, series->last_ended_ms != 0));
+    mu_field_set(one, "last_success_ms",
+                 number_json(series->last_success_ms, series->last_success_ms != 0));
     return one;
 }
 
@@ -361,14 +359,14 @@ series_put(const struct view *view, json_t *answer)
             (void)json_array_append_new(all, series_json(view, &jobs->series[i]));
         }
     }
-    put(answer, "series", all);
+    mu_field_set(answer, "series", all);
     if (name) {
-        put(answer, "newest_due_ms",
-            named ? number_json(named->newest_due_ms, named->newest_due_ms != INT64_MIN)
-                  : json_null());
-        put(answer, "superseded",
-            json_boolean(!view->call->is_own_only &&
-                         mu_job_trouble_is_superseded(view->state, name)));
+        mu_field_set(answer, "newest_due_ms",
+                     named ? number_json(named->newest_due_ms, named->newest_due_ms != INT64_MIN)
+                           : json_null());
+        mu_field_set(answer, "superseded",
+                     json_boolean(!view->call->is_own_only &&
+                                  mu_job_trouble_is_superseded(view->state, name)));
     }
 }
 
@@ -385,7 +383,7 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     json_t *answer = json_pack("{s:O, s:o}", "jobs", rows, "queues", queues_json(&view));
 
     if (!call->query) {
-        put(answer, "above", json_integer((json_int_t)table_list(&view, rows)));
+        mu_field_set(answer, "above", json_integer((json_int_t)table_list(&view, rows)));
     } else if (call->query->is_page) {
         archive_list(&view, rows);
     } else {

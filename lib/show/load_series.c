@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "show/name_list.h"
 #include "show/show.h"
 
@@ -278,7 +279,7 @@ mu_load_series_build(const struct mu_load_series *series, const struct mu_load_s
                      json_t **ret_result, struct mu_errbuf *err)
 {
     const json_t *field = json_object_get(query->request, "minutes");
-    const char *chosen = json_string_value(json_object_get(query->request, "node"));
+    const char *chosen = mu_field_text(query->request, "node");
     const int64_t minutes = json_is_integer(field) ? json_integer_value(field) : MINUTES_DEFAULT;
     const int64_t offset_ms = query->wall_ms - query->now.ms;
     struct axis axis;

@@ -3,6 +3,8 @@
 
 #include <stddef.h>
 
+#include "base/field.h"
+
 /* A member of a struct whose JSON key is its name. */
 struct field {
     const char *key;
@@ -107,7 +109,7 @@ mu_show_loads(const struct mu_loads *loads)
 static const char *
 text_read(const json_t *object, const char *key, const char *absent, struct mu_arena *arena)
 {
-    const char *text = json_string_value(json_object_get(object, key));
+    const char *text = mu_field_text(object, key);
 
     return text ? mu_arena_strdup(arena, text) : absent;
 }
@@ -126,12 +128,11 @@ mu_show_load_read(const json_t *object, struct mu_arena *arena)
 {
     const json_t *resources = json_object_get(object, "resources");
     const json_t *jobs = json_object_get(object, "jobs");
-    struct mu_load load = {
-        .node_id = (uint32_t)json_integer_value(json_object_get(object, "node_id")),
-        .node = text_read(object, "node", "", arena),
-        .containment = text_read(object, "containment", NULL, arena),
-        .resources_count = (uint32_t)json_array_size(resources),
-        .jobs_count = (uint32_t)json_array_size(jobs)};
+    struct mu_load load = {.node_id = (uint32_t)mu_field_number(object, "node_id"),
+                           .node = text_read(object, "node", "", arena),
+                           .containment = text_read(object, "containment", NULL, arena),
+                           .resources_count = (uint32_t)json_array_size(resources),
+                           .jobs_count = (uint32_t)json_array_size(jobs)};
     struct mu_load_resource *resource_rows =
         mu_arena_new(arena, struct mu_load_resource, load.resources_count + 1);
     struct mu_load_job *job_rows = mu_arena_new(arena, struct mu_load_job, load.jobs_count + 1);
@@ -143,7 +144,7 @@ mu_show_load_read(const json_t *object, struct mu_arena *arena)
     for (uint32_t i = 0; i < load.jobs_count; i++) {
         const json_t *job = json_array_get(jobs, i);
 
-        job_rows[i].id = (uint64_t)json_integer_value(json_object_get(job, "id"));
+        job_rows[i].id = (uint64_t)mu_field_number(job, "id");
         fields_read(job, &job_rows[i], JOB_FIELDS);
     }
     load.resources = resource_rows;

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/map.h"
 #include "base/phrase.h"
 #include "base/text.h"
@@ -135,7 +136,7 @@ struct about {
 static const char *
 at_of(const json_t *note)
 {
-    const char *at = json_string_value(json_object_get(note, "at"));
+    const char *at = mu_field_text(note, "at");
 
     return at ? at : "";
 }
@@ -800,8 +801,7 @@ static bool
 has_note(const json_t *notes, const char *id)
 {
     for (size_t i = json_array_size(notes); i > 0; i--) {
-        if (strcmp(json_string_value(json_object_get(json_array_get(notes, i - 1), "id")),
-                   id) == 0) {
+        if (strcmp(mu_field_text(json_array_get(notes, i - 1), "id"), id) == 0) {
             return true;
         }
     }
@@ -1013,14 +1013,12 @@ static void
 compare_balance(struct pass *pass)
 {
     const json_t *notice = pass->sight->readings.balance;
-    const char *text = json_string_value(json_object_get(notice, "text"));
+    const char *text = mu_field_text(notice, "text");
     const struct link link = link_make(NULL, "b%" PRIu64, pass->history->numbers + 1);
 
     if (text && strcmp(text, pass->history->balance) != 0) {
-        note(pass,
-             &(struct about){.kind = "balance",
-                             .node = json_string_value(json_object_get(notice, "node"))},
-             &link, text);
+        note(pass, &(struct about){.kind = "balance", .node = mu_field_text(notice, "node")}, &link,
+             text);
     }
     mu_text_format(pass->history->balance, sizeof(pass->history->balance), "%s", text ? text : "");
 }
@@ -1240,7 +1238,7 @@ take_after(json_t *to, const json_t *from, const char *key, const char *at, size
 {
     for (size_t i = json_array_size(from); i > 0; i--) {
         json_t *one = json_array_get(from, i - 1);
-        const char *its = json_string_value(json_object_get(one, key));
+        const char *its = mu_field_text(one, key);
         size_t size = json_dumpb(one, NULL, 0, JSON_COMPACT);
 
         if (!its || strcmp(its, at) <= 0 || size > *room) {
@@ -1269,8 +1267,7 @@ mu_notes_after(const struct mu_notes *history, const char *at)
 static bool
 has_same(const json_t *one, const json_t *other, const char *key)
 {
-    return mu_text_equal_or_null(json_string_value(json_object_get(one, key)),
-                                 json_string_value(json_object_get(other, key)));
+    return mu_text_equal_or_null(mu_field_text(one, key), mu_field_text(other, key));
 }
 
 /* Another release words the same note differently. Notes about a view are exempt: the
@@ -1282,23 +1279,21 @@ is_reworded(const json_t *one, const json_t *other)
     int64_t other_ms;
 
     return has_same(one, other, "kind") && has_same(one, other, "node") &&
-           has_same(one, other, "resource") &&
-           !mu_text_equal_or_null(json_string_value(json_object_get(one, "kind")), "view") &&
-           mu_time_parse(at_of(one), &one_ms) == 0 &&
-           mu_time_parse(at_of(other), &other_ms) == 0 &&
+           has_same(one, other, "resource") && !mu_field_is(one, "kind", "view") &&
+           mu_time_parse(at_of(one), &one_ms) == 0 && mu_time_parse(at_of(other), &other_ms) == 0 &&
            llabs(one_ms - other_ms) <= SAME_TIME_MS;
 }
 
 static bool
 is_known(const json_t *all, const json_t *one)
 {
-    const char *id = json_string_value(json_object_get(one, "id"));
+    const char *id = mu_field_text(one, "id");
     const json_t *other;
     size_t i;
 
     json_array_foreach(all, i, other)
     {
-        const char *its = json_string_value(json_object_get(other, "id"));
+        const char *its = mu_field_text(other, "id");
 
         /* Numbers of operations begin anew when all nodes were off. */
         if (!id || (its && strcmp(its, id) == 0 &&

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/phrase.h"
 #include "base/text.h"
 #include "show/show.h"
@@ -82,7 +83,7 @@ mu_timeline_flag(struct mu_timeline *timeline, const char *id, const char *flag)
     size_t count = json_array_size(timeline->all);
     json_t *last = count > 0 ? json_array_get(timeline->all, count - 1) : NULL;
 
-    if (mu_text_equal_or_null(json_string_value(json_object_get(last, "id")), id)) {
+    if (mu_text_equal_or_null(mu_field_text(last, "id"), id)) {
         (void)json_object_set_new(last, flag, json_true());
     }
 }
@@ -90,7 +91,7 @@ mu_timeline_flag(struct mu_timeline *timeline, const char *id, const char *flag)
 static int64_t
 begun_ms(const json_t *one)
 {
-    return json_integer_value(json_object_get(one, "lost_ms"));
+    return mu_field_number(one, "lost_ms");
 }
 
 void
@@ -154,7 +155,7 @@ mu_timeline_fence(struct mu_timeline *timeline, const char *target,
 
     json_array_foreach(timeline->all, i, one)
     {
-        const char *node = json_string_value(json_object_get(one, "node"));
+        const char *node = mu_field_text(one, "node");
 
         if (!node || strcmp(node, target) != 0 || !is_open(one)) {
             continue;
@@ -184,7 +185,7 @@ mu_timeline_split(struct mu_timeline *timeline, const char *node)
         json_t *one = json_array_get(timeline->all, i - 1);
 
         if (!json_is_string(json_object_get(one, "resource")) &&
-            mu_text_equal_or_null(json_string_value(json_object_get(one, "node")), node)) {
+            mu_text_equal_or_null(mu_field_text(one, "node"), node)) {
             (void)json_object_set_new(one, "split_brain", json_true());
             return;
         }
@@ -207,7 +208,7 @@ mu_timeline_start(struct mu_timeline *timeline, const char *resource, int64_t wa
 
     json_array_foreach(timeline->all, i, one)
     {
-        const char *failed = json_string_value(json_object_get(one, "resource"));
+        const char *failed = mu_field_text(one, "resource");
 
         if (is_open(one) && (failed ? strcmp(failed, resource) == 0 : is_recovering(one))) {
             set(one, "first_start_after_ms", wall_ms);
@@ -218,7 +219,7 @@ mu_timeline_start(struct mu_timeline *timeline, const char *resource, int64_t wa
 static bool
 is_node_off(const json_t *one, const struct mu_state *state)
 {
-    const char *name = json_string_value(json_object_get(one, "node"));
+    const char *name = mu_field_text(one, "node");
     const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
 
     return node && node->state == MU_NODE_STATE_DOWN && node->was_fenced;
@@ -228,7 +229,7 @@ is_node_off(const json_t *one, const struct mu_state *state)
 static bool
 is_node_back(const json_t *one, const struct mu_state *state)
 {
-    const char *name = json_string_value(json_object_get(one, "node"));
+    const char *name = mu_field_text(one, "node");
     const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
 
     return node && !mu_state_is_voter(node) && node->state == MU_NODE_STATE_ACTIVE;
@@ -304,8 +305,8 @@ mu_timeline_get(const struct mu_timeline *timeline, const char *id, const char *
 
     json_array_foreach(timeline->all, i, one)
     {
-        const char *its = json_string_value(json_object_get(one, "id"));
-        const char *begun = json_string_value(json_object_get(one, "lost"));
+        const char *its = mu_field_text(one, "id");
+        const char *begun = mu_field_text(one, "lost");
 
         if ((!id || mu_text_equal_or_null(its, id)) &&
             (!lost || mu_text_equal_or_null(begun, lost))) {

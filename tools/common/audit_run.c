@@ -209,7 +209,7 @@ worker_start(const struct mu_audit *audit, unsigned kinds,
 static void
 row_take(struct mu_tool *tool, struct mu_audit_run *run, json_t *row)
 {
-    json_int_t i = json_integer_value(json_object_get(row, "index"));
+    json_int_t i = mu_field_number(row, "index");
     const char *level = mu_field_text(row, "level");
     struct mu_audit_outcome *outcome =
         mu_arena_new(&tool->arena, struct mu_audit_outcome, 1);
@@ -219,12 +219,9 @@ row_take(struct mu_tool *tool, struct mu_audit_run *run, json_t *row)
         return;
     }
     outcome->event = run->audit->events[i];
-    outcome->lost_count =
-        (uint32_t)json_integer_value(json_object_get(row, "lost"));
-    outcome->degraded_count =
-        (uint32_t)json_integer_value(json_object_get(row, "degraded"));
-    outcome->moved_count =
-        (uint32_t)json_integer_value(json_object_get(row, "moved"));
+    outcome->lost_count = (uint32_t)mu_field_number(row, "lost");
+    outcome->degraded_count = (uint32_t)mu_field_number(row, "degraded");
+    outcome->moved_count = (uint32_t)mu_field_number(row, "moved");
     for (int word = MU_AUDIT_KEPT; word <= MU_AUDIT_LOST; word++) {
         if (strcmp(level_word((enum mu_audit_level)word), level) == 0) {
             outcome->level = (enum mu_audit_level)word;

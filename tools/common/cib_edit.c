@@ -118,8 +118,8 @@ add_nodes(struct mu_cib_edit *edit, const json_t *nodes)
 static struct mu_span
 in_force_find(const json_t *place, struct mu_span cib)
 {
-    size_t at = (size_t)json_integer_value(json_object_get(place, "at"));
-    size_t size = (size_t)json_integer_value(json_object_get(place, "size"));
+    size_t at = (size_t)mu_field_number(place, "at");
+    size_t size = (size_t)mu_field_number(place, "size");
 
     return at <= cib.size && size <= cib.size - at
                ? (struct mu_span){cib.data + at, size}

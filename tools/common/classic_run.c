@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/time.h"
 #include "doc/doc.h"
 #include "tools/common/cib_file.h"
@@ -146,7 +147,7 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
                                   "\"muster version\" to check that muster and "
                                   "musterd have the same version");
     }
-    tool->is_status_hidden = json_is_true(json_object_get(answer, "status_hidden"));
+    tool->is_status_hidden = mu_field_is_true(answer, "status_hidden");
     mu_snapshot_warn_hidden(tool);
     origin.is_live = true;
     origin.fencing = json_object_get(answer, "fencing");

@@ -119,7 +119,7 @@ read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
     if (error) {
         const char *said = mu_field_text(error, "text");
 
-        answer->error = (int)json_integer_value(json_object_get(error, "code"));
+        answer->error = (int)mu_field_number(error, "code");
         tool->is_refused = answer->error == -EACCES || answer->error == -EPERM;
         answer->text = mu_arena_strdup(&tool->arena, said ? said : "refused");
         json_decref(json);
@@ -215,7 +215,7 @@ mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refus
 {
     json_t *answer = exchange(json_pack("{s:s, s:o}", "request", "authorize", "change", change));
     const json_t *error = json_object_get(answer, "error");
-    json_int_t code = json_integer_value(json_object_get(error, "code"));
+    json_int_t code = mu_field_number(error, "code");
     bool is_permitted = json_object_get(answer, "result") != NULL;
 
     *ret_refusal = code == -EACCES || code == -EPERM

@@ -295,12 +295,6 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
 
 /* ---- What has been counted ------------------------------------------------------- */
 
-static int64_t
-number(const json_t *object, const char *name)
-{
-    return json_integer_value(json_object_get(object, name));
-}
-
 /* One histogram: a row of counts and the limits of its steps. */
 static void
 add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
@@ -309,7 +303,7 @@ add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
     const char *task = mu_field_text(row, "task");
     struct mu_text_buffer labels;
     const json_t *step_ms;
-    int64_t sum_ms = number(row, "sum_ms");
+    int64_t sum_ms = mu_field_number(row, "sum_ms");
     size_t i;
 
     mu_text_buffer_init(&labels, text->arena);
@@ -332,7 +326,7 @@ add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
     }
     mu_text_buffer_add(text, "%s_bucket{%s%sle=\"+Inf\"} %" PRId64 "\n", name,
                        labels.data ? labels.data : "", labels.data ? "," : "",
-                       number(row, "count"));
+                       mu_field_number(row, "count"));
     for (unsigned j = 0; j < 2; j++) {
         mu_text_buffer_add(text, "%s_%s%s%s%s ", name, j ? "sum" : "count",
                            labels.data ? "{" : "", labels.data ? labels.data : "",
@@ -341,7 +335,7 @@ add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
             mu_text_buffer_add(text, "%" PRId64 ".%03" PRId64 "\n", sum_ms / 1000,
                                sum_ms % 1000);
         } else {
-            mu_text_buffer_add(text, "%" PRId64 "\n", number(row, "count"));
+            mu_text_buffer_add(text, "%" PRId64 "\n", mu_field_number(row, "count"));
         }
     }
 }
@@ -427,11 +421,11 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
         add_gauge(text, "muster_nodes_needed",
                   "Nodes whose failure would cause a "
                   "resource outage",
-                  number(outlook, "lost_nodes"));
+                  mu_field_number(outlook, "lost_nodes"));
         add_gauge(text, "muster_node_pairs_needed",
                   "Pairs of nodes whose joint failure would cause a resource "
                   "outage",
-                  number(outlook, "lost_pairs"));
+                  mu_field_number(outlook, "lost_pairs"));
     }
 }
 
@@ -446,7 +440,7 @@ name_of(const json_t *status, int64_t id)
 
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
-        if (number(node, "id") == id) {
+        if (mu_field_number(node, "id") == id) {
             return mu_field_text(node, "name");
         }
     }
@@ -470,8 +464,8 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
         mu_text_buffer_add(text,
                            "ha_cluster_corosync_rings{ring_id=\"%s\",node_id=\"%" PRId64
                            "\",number=\"%" PRId64 "\",address=\"",
-                           mu_field_text(ring, "ring"), number(ring, "node_id"),
-                           number(link, "link"));
+                           mu_field_text(ring, "ring"), mu_field_number(ring, "node_id"),
+                           mu_field_number(link, "link"));
         mu_metrics_live_add_value(text, mu_field_text(link, "address"));
         mu_text_buffer_add(text, "\"} %d\n", !is_faulty);
     }
@@ -495,21 +489,20 @@ mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
     mu_metric_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
                    "Expected votes, total votes and votes required for quorum");
     for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
-        mu_text_buffer_add(text,
-                           "ha_cluster_corosync_quorum_votes{type=\"%s\"} %" PRId64 "\n",
-                           types[i], number(votes, types[i]));
+        mu_text_buffer_add(text, "ha_cluster_corosync_quorum_votes{type=\"%s\"} %" PRId64 "\n",
+                           types[i], mu_field_number(votes, types[i]));
     }
     mu_metric_head(text, "ha_cluster_corosync_member_votes", "gauge", "Votes of each member");
     json_array_foreach(json_object_get(ring, "members"), i, member)
     {
-        int64_t id = number(member, "id");
+        int64_t id = mu_field_number(member, "id");
 
         mu_text_buffer_add(
             text, "ha_cluster_corosync_member_votes{node_id=\"%" PRId64 "\",node=\"", id);
         mu_metrics_live_add_value(text, name_of(status, id));
         mu_text_buffer_add(text, "\",local=\"%s\"} %" PRId64 "\n",
-                           id == number(ring, "node_id") ? "true" : "false",
-                           number(member, "votes"));
+                           id == mu_field_number(ring, "node_id") ? "true" : "false",
+                           mu_field_number(member, "votes"));
     }
     add_links(ring, text);
 }

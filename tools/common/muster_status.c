@@ -76,15 +76,6 @@ write_jobs(const struct page *page)
     }
 }
 
-static int64_t
-time_of(const json_t *object, const char *name)
-{
-    const char *text = mu_field_text(object, name);
-    int64_t when_ms;
-
-    return text && mu_time_parse(text, &when_ms) == 0 ? when_ms : 0;
-}
-
 /* Problems have the same key if they differ in their node only, or, where neither names a node,
  * in what they are about only: what comes next is told of the first. */
 static const char *
@@ -368,7 +359,7 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
         mu_text_buffer_append(text, "      next: ", 12);
         write_steps(page, mu_field_text(problem, "next"), 12, 12);
     }
-    when = age_of(page, time_of(problem, "since"));
+    when = age_of(page, mu_field_time_or(problem, "since", 0));
     if (when) {
         mu_text_buffer_add(text, "      since: %s%s\n", when, page->view->is_utc ? "" : " ago");
     }
@@ -420,13 +411,14 @@ node_note(const struct page *page, const json_t *node)
         if (!target || !state || strcmp(target, name) != 0) {
             continue;
         }
-        when = age_of(page, time_of(one, "ended"));
+        when = age_of(page, mu_field_time_or(one, "ended", 0));
         /* A node that has changed its state since then is down for another reason. */
-        is_back = strcmp(state, "done") == 0 &&
-                  (mu_field_is_true(node, "online") ||
-                   time_of(node, "since") > time_of(one, "ended") + SAME_MOMENT_MS);
+        is_back =
+            strcmp(state, "done") == 0 && (mu_field_is_true(node, "online") ||
+                                           mu_field_time_or(node, "since", 0) >
+                                               mu_field_time_or(one, "ended", 0) + SAME_MOMENT_MS);
         if (is_back && (mu_field_is_true(node, "unclean") ||
-                        page->now_ms - time_of(one, "ended") > FENCING_NEWS_MS)) {
+                        page->now_ms - mu_field_time_or(one, "ended", 0) > FENCING_NEWS_MS)) {
             break; /* History. */
         }
         mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "",
@@ -610,7 +602,7 @@ count_below(const struct page *page, const struct item *item,
     tally->promoted += is_promoted ? weight : 0;
     tally->unknown += is_unknown ? weight : 0;
     tally->healthy += mu_status_fold_is_healthy(item->json) ? weight : 0;
-    since_ms = time_of(item->json, "since");
+    since_ms = mu_field_time_or(item->json, "since", 0);
     if (since_ms > tally->since_ms) {
         tally->since_ms = since_ms;
     }
@@ -927,14 +919,14 @@ static void
 write_drill(const struct page *page)
 {
     const json_t *drill = json_object_get(json_object_get(page->status, "cluster"), "drill");
-    const char *when = age_of(page, time_of(drill, "at"));
+    const char *when = age_of(page, mu_field_time_or(drill, "at", 0));
 
     if (when && !page->view->is_quiet) {
         mu_text_buffer_add(
             page->text, "DRILL\n  %s; oldest result: %s%s\n",
             mu_muster_status_drill_counts(json_object_get(drill, "counts"), page->text->arena),
             when, page->view->is_utc ? "" : " ago");
-        if (json_integer_value(json_object_get(json_object_get(drill, "counts"), "not tested"))) {
+        if (mu_field_number(json_object_get(drill, "counts"), "not tested")) {
             mu_text_buffer_add(page->text, "  to test the rest, run: muster drill\n");
         }
     }
@@ -950,7 +942,7 @@ mu_muster_status_render(const json_t *status,
         .whole = status, .status = folded ? folded : status, .view = view, .text = text};
 
     read_problems(&page);
-    page.now_ms = time_of(status, "now");
+    page.now_ms = mu_field_time_or(status, "now", 0);
     if (!view->is_quiet) {
         write_header(&page);
         write_self_fencing(&page);

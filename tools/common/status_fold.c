@@ -54,14 +54,6 @@ mu_status_fold_is_healthy(const json_t *resource)
            !json_is_false(json_object_get(resource, "managed"));
 }
 
-static const char *
-text_of(const json_t *object, const char *name)
-{
-    const char *text = mu_field_text(object, name);
-
-    return text ? text : "";
-}
-
 static void
 set_text(json_t *object, const char *name, const char *text)
 {
@@ -116,7 +108,7 @@ list_field(const struct fold *fold, const json_t *array, const index_vec *member
     const char **names = mu_arena_new(fold->arena, const char *, members->count);
 
     for (size_t i = 0; i < members->count; i++) {
-        names[i] = text_of(json_array_get(array, members->items[i]), field);
+        names[i] = mu_field_text_or(json_array_get(array, members->items[i]), field, "");
     }
     return mu_name_ranges_format(fold->arena, names, members->count, length_max);
 }
@@ -128,9 +120,9 @@ begin_summary(const json_t *model, const json_t *array, const index_vec *members
     json_t *summary = json_deep_copy(model);
 
     for (size_t i = 0; i < members->count; i++) {
-        const char *since = text_of(json_array_get(array, members->items[i]), "since");
+        const char *since = mu_field_text_or(json_array_get(array, members->items[i]), "since", "");
 
-        if (strcmp(since, text_of(summary, "since")) > 0) {
+        if (strcmp(since, mu_field_text_or(summary, "since", "")) > 0) {
             set_text(summary, "since", since);
         }
     }
@@ -163,14 +155,14 @@ count_hosts(const struct fold *fold, const index_vec *members)
         const json_t *node = json_array_get(fold->nodes, members->items[i]);
 
         if (mu_field_text(node, "connection_host")) {
-            (void)classify(fold->arena, &hosts, text_of(node, "connection_host"), 0);
+            (void)classify(fold->arena, &hosts, mu_field_text_or(node, "connection_host", ""), 0);
         }
     }
     if (hosts.members.count > HOSTS_NAMED_MAX) {
         return mu_text_make(fold->arena, "%zu nodes", hosts.members.count);
     }
     for (size_t i = 0; i < json_array_size(fold->nodes); i++) {
-        const char *name = text_of(json_array_get(fold->nodes, i), "name");
+        const char *name = mu_field_text_or(json_array_get(fold->nodes, i), "name", "");
         uint32_t at = mu_index_find(&hosts.index, name);
 
         if (at < hosts.members.count) {
@@ -224,10 +216,10 @@ fold_nodes(const struct fold *fold)
             continue;
         }
         (void)classify(fold->arena, &classes,
-                       mu_text_make(fold->arena, "%s %s %d %s", text_of(node, "kind"),
-                                    text_of(node, "state"),
+                       mu_text_make(fold->arena, "%s %s %d %s", mu_field_text_or(node, "kind", ""),
+                                    mu_field_text_or(node, "state", ""),
                                     mu_load_text_overload(node, fold->arena) != NULL,
-                                    text_of(node, "reason")),
+                                    mu_field_text_or(node, "reason", "")),
                        (uint32_t)i);
     }
     for (i = 0; i < classes.members.count; i++) {
@@ -279,14 +271,14 @@ add_leaf_key(const struct fold *fold, const json_t *leaf, struct mu_text_buffer 
 
     /* Whether a connection is being tried at this moment makes no difference. */
     if (is_connection && !first_node(leaf) && !mu_field_is_true(leaf, "blocked")) {
-        mu_text_buffer_add(key, "connection %s", text_of(leaf, "target_role"));
+        mu_text_buffer_add(key, "connection %s", mu_field_text_or(leaf, "target_role", ""));
         return;
     }
-    mu_text_buffer_add(key, "%s %s %d%d%d%d %s ", text_of(leaf, "state"), text_of(leaf, "pending"),
-                       is_connection, mu_field_is_true(leaf, "implied"),
-                       mu_field_is_true(leaf, "blocked"), mu_field_is_true(leaf, "managed"),
-                       is_on_member ? first_node(leaf) : "");
-    add_pattern(fold, text_of(leaf, "reason"), key);
+    mu_text_buffer_add(key, "%s %s %d%d%d%d %s ", mu_field_text_or(leaf, "state", ""),
+                       mu_field_text_or(leaf, "pending", ""), is_connection,
+                       mu_field_is_true(leaf, "implied"), mu_field_is_true(leaf, "blocked"),
+                       mu_field_is_true(leaf, "managed"), is_on_member ? first_node(leaf) : "");
+    add_pattern(fold, mu_field_text_or(leaf, "reason", ""), key);
 }
 
 /* A clone or a bundle has a row of its own, and so has a group that is only partly well. */
@@ -300,7 +292,7 @@ resource_key(const struct fold *fold, uint32_t index)
     struct mu_text_buffer key;
 
     mu_text_buffer_init(&key, fold->arena);
-    mu_text_buffer_add(&key, "%s ", text_of(resource, "kind"));
+    mu_text_buffer_add(&key, "%s ", mu_field_text_or(resource, "kind", ""));
     list_leaves(fold, index, &leaves);
     for (size_t i = 0; i < leaves.count && !is_alone; i++) {
         const json_t *first = json_array_get(fold->resources, leaves.items[0]);
@@ -358,10 +350,11 @@ summarize_resources(const struct fold *fold, const index_vec *members)
 {
     const json_t *first = json_array_get(fold->resources, members->items[0]);
     bool is_replica = mu_field_is(first, "kind", "replica");
-    const char *noun = mu_field_text(first, "remote_node")         ? "connection"
-                       : !mu_field_is(first, "kind", "primitive") ? text_of(first, "kind")
-                       : mu_field_text(first, "parent")           ? "instance"
-                                                                  : "resource";
+    const char *noun = mu_field_text(first, "remote_node") ? "connection"
+                       : !mu_field_is(first, "kind", "primitive")
+                           ? mu_field_text_or(first, "kind", "")
+                       : mu_field_text(first, "parent") ? "instance"
+                                                        : "resource";
     index_vec leaves = {0};
     const json_t *model;
     json_t *summary;
@@ -379,7 +372,7 @@ summarize_resources(const struct fold *fold, const index_vec *members)
     set_text(summary, "parent", mu_field_text(first, "parent"));
     set_text(summary, "role", mu_field_text(first, "role"));
     set_text(summary, "noun", noun);
-    set_text(summary, "example", text_of(first, "id"));
+    set_text(summary, "example", mu_field_text_or(first, "id", ""));
     set_text(summary, "places", list_places(fold, members));
     set_number(summary, "weight", is_replica ? members->count : leaves.count);
     return summary;
@@ -427,8 +420,8 @@ summarize_problems(const struct fold *fold, const json_t *problems, const index_
 
     set_number(summary, "folded", members->count);
     set_text(summary, "example",
-             mu_text_make(fold->arena, "%s%s%s", text_of(first, "what"), node ? " on " : "",
-                          node ? node : ""));
+             mu_text_make(fold->arena, "%s%s%s", mu_field_text_or(first, "what", ""),
+                          node ? " on " : "", node ? node : ""));
     set_text(summary, "what", list_field(fold, problems, members, "what", FAULTY_LENGTH));
     if (node) {
         set_text(summary, "node", list_field(fold, problems, members, "node", FAULTY_LENGTH));
@@ -450,10 +443,11 @@ fold_problems(const struct fold *fold, const json_t *problems)
         struct mu_text_buffer key;
 
         mu_text_buffer_init(&key, fold->arena);
-        mu_text_buffer_add(&key, "%s %d", text_of(one, "severity"), !mu_field_text(one, "node"));
-        add_pattern(fold, text_of(one, "what"), &key);
-        add_pattern(fold, text_of(one, "text"), &key);
-        add_pattern(fold, text_of(one, "next"), &key);
+        mu_text_buffer_add(&key, "%s %d", mu_field_text_or(one, "severity", ""),
+                           !mu_field_text(one, "node"));
+        add_pattern(fold, mu_field_text_or(one, "what", ""), &key);
+        add_pattern(fold, mu_field_text_or(one, "text", ""), &key);
+        add_pattern(fold, mu_field_text_or(one, "next", ""), &key);
         (void)classify(fold->arena, &classes, key.data, (uint32_t)i);
     }
     for (i = 0; i < classes.members.count; i++) {
@@ -485,7 +479,7 @@ index_resources(struct fold *fold)
         uint32_t parent = mu_index_find(&fold->resource_index, mu_field_text(one, "parent"));
 
         *mu_vec_add(fold->arena, &fold->children[parent < count ? parent : count]) = (uint32_t)i;
-        (void)mu_index_add(&fold->resource_index, text_of(one, "id"), (uint32_t)i);
+        (void)mu_index_add(&fold->resource_index, mu_field_text_or(one, "id", ""), (uint32_t)i);
     }
 }
 
@@ -520,7 +514,7 @@ mu_status_fold(const json_t *status, struct mu_arena *arena)
     json_array_foreach(fold.nodes, i, node)
     {
         remote_count += mu_status_fold_is_remote(node);
-        (void)mu_index_add(&fold.node_index, text_of(node, "name"), (uint32_t)i);
+        (void)mu_index_add(&fold.node_index, mu_field_text_or(node, "name", ""), (uint32_t)i);
     }
     if (remote_count <= MU_STATUS_FOLD_REMOTE_MAX &&
         count_connections(fold.resources) <= MU_STATUS_FOLD_REMOTE_MAX) {

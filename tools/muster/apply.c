@@ -153,9 +153,7 @@ journal_last(const json_t *notes)
 {
     size_t count = json_array_size(notes);
 
-    return count == 0 ? 0
-                      : json_integer_value(json_object_get(
-                            json_array_get(notes, count - 1), "number"));
+    return count == 0 ? 0 : mu_field_number(json_array_get(notes, count - 1), "number");
 }
 
 /* Plans and commits. 'report->revision' stays null when nothing was to be
@@ -197,9 +195,7 @@ note_take(struct apply *apply, struct report *report, const json_t *note)
     bool is_ok = mu_field_is_true(operation, "ok");
     struct step *found = NULL;
 
-    if (!task || !node ||
-        (is_ok &&
-         json_integer_value(json_object_get(operation, "interval")) > 0)) {
+    if (!task || !node || (is_ok && mu_field_number(operation, "interval") > 0)) {
         return;
     }
     resource = resource ? resource : "";
@@ -221,7 +217,7 @@ note_take(struct apply *apply, struct report *report, const json_t *note)
     }
     found->outcome = is_ok ? "done" : "failed";
     found->reason = mu_arena_strdup(&tool->arena, reason ? reason : "");
-    found->ms = json_integer_value(json_object_get(operation, "ms"));
+    found->ms = mu_field_number(operation, "ms");
 }
 
 static json_t *
@@ -355,12 +351,10 @@ follow(struct apply *apply, struct report *report)
     /* A smaller number: the daemon was started again meanwhile. */
     report->is_complete =
         journal_last(notes) >= report->last_note &&
-        json_integer_value(json_object_get(json_array_get(notes, 0),
-                                           "number")) <= report->last_note + 1;
+        mu_field_number(json_array_get(notes, 0), "number") <= report->last_note + 1;
     json_array_foreach(notes, i, note)
     {
-        if (json_integer_value(json_object_get(note, "number")) >
-            report->last_note) {
+        if (mu_field_number(note, "number") > report->last_note) {
             note_take(apply, report, note);
         }
     }

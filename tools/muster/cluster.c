@@ -16,14 +16,6 @@
 #include "tools/common/status_fold.h"
 #include "tools/muster/commands.h"
 
-static const char *
-text_of(const json_t *object, const char *name)
-{
-    const char *text = mu_field_text(object, name);
-
-    return text ? text : "-";
-}
-
 /* On a remote node, the status is that of its connection host. */
 static void
 write_local(const json_t *status)
@@ -32,9 +24,9 @@ write_local(const json_t *status)
     const json_t *node = mu_live_node(status, mu_field_text(cluster, "local"));
     bool is_remote = node && mu_status_fold_is_remote(node);
 
-    mu_output_format("This node:     %s, %s %s\n", text_of(cluster, "local"),
+    mu_output_format("This node:     %s, %s %s\n", mu_field_text_or(cluster, "local", "-"),
                      is_remote ? "muster-remoted" : "musterd",
-                     text_of(is_remote ? node : cluster, "version"));
+                     mu_field_text_or(is_remote ? node : cluster, "version", "-"));
 }
 
 static void
@@ -90,21 +82,20 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
         return MU_TOOL_OK;
     }
     changed = json_object_get(cluster, "changed");
-    mu_output_format("Cluster:       %s\n", text_of(cluster, "name"));
+    mu_output_format("Cluster:       %s\n", mu_field_text_or(cluster, "name", "-"));
     write_local(status);
     mu_output_format("Quorum:        %s\n",
                      mu_field_is_true(cluster, "quorate")
                          ? "yes"
                          : mu_muster_status_quorum(status, "no", &tool->arena));
     write_tolerance(tool, status);
-    mu_output_format("Coordinator:   %s\n", text_of(cluster, "coordinator"));
+    mu_output_format("Coordinator:   %s\n", mu_field_text_or(cluster, "coordinator", "-"));
     mu_output_format("Configuration: revision %s, changed %s by %s%s%s\n",
-                     text_of(cluster, "revision"), text_of(changed, "at"),
-                     text_of(changed, "by"),
-                     json_is_string(json_object_get(changed, "message")) ? ": "
-                                                                         : "",
+                     mu_field_text_or(cluster, "revision", "-"),
+                     mu_field_text_or(changed, "at", "-"), mu_field_text_or(changed, "by", "-"),
+                     json_is_string(json_object_get(changed, "message")) ? ": " : "",
                      json_is_string(json_object_get(changed, "message"))
-                         ? text_of(changed, "message")
+                         ? mu_field_text_or(changed, "message", "-")
                          : "");
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
@@ -114,9 +105,8 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
                 !mu_field_is(node, "kind", "bundle") && mu_field_is_true(node, "online");
             continue;
         }
-        mu_output_format("Node %-3lld       %s: %s\n",
-                         (long long)mu_field_number(node, "id"),
-                         text_of(node, "name"), text_of(node, "state"));
+        mu_output_format("Node %-3lld       %s: %s\n", (long long)mu_field_number(node, "id"),
+                         mu_field_text_or(node, "name", "-"), mu_field_text_or(node, "state", "-"));
     }
     if (remote_count > 0) {
         mu_output_format("Remote nodes:  %u of %u online%s\n", online_count, remote_count,

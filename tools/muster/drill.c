@@ -262,7 +262,7 @@ results_count(const json_t *results, json_t *counts)
     for (size_t i = 0; i < json_array_size(results); i++) {
         const char *result = mu_drill_text(json_array_get(results, i), "result");
 
-        mu_drill_set(counts, result, json_integer(mu_drill_number(counts, result) + 1));
+        mu_field_set(counts, result, json_integer(mu_field_number(counts, result) + 1));
     }
 }
 
@@ -275,8 +275,8 @@ report_print(const struct drill *drill)
 
     results_count(json_object_get(drill->report, "tests"), counts);
     results_count(json_object_get(drill->report, "fencing"), counts);
-    has_findings = mu_drill_number(counts, "failed") + mu_drill_number(counts, "warning") > 0;
-    mu_drill_set(drill->report, "counts", counts);
+    has_findings = mu_field_number(counts, "failed") + mu_field_number(counts, "warning") > 0;
+    mu_field_set(drill->report, "counts", counts);
     if (!mu_tool_answer(drill->tool, json_incref(drill->report))) {
         mu_drill_text_print(drill->tool, drill->report);
     }

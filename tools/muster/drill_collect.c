@@ -74,14 +74,14 @@ probes_run(const struct round *round, struct probe *probes, size_t count)
         bool is_running = false;
 
         for (size_t i = 0; i < count; i++) {
-            int code = !probes[i].reply || mu_drill_flag(probes[i].reply, "running")
+            int code = !probes[i].reply || mu_field_is_true(probes[i].reply, "running")
                            ? probe_step(round, &probes[i])
                            : MU_TOOL_OK;
 
             if (code) {
                 return code;
             }
-            is_running |= mu_drill_flag(probes[i].reply, "running");
+            is_running |= mu_field_is_true(probes[i].reply, "running");
         }
         if (!is_running) {
             return MU_TOOL_OK;
@@ -116,8 +116,8 @@ wanted_build(json_t *reference)
 
     json_object_foreach(reference, key, subject)
     {
-        if (mu_drill_flag(subject, "exists")) {
-            mu_drill_set(wanted, key,
+        if (mu_field_is_true(subject, "exists")) {
+            mu_field_set(wanted, key,
                          json_pack("{s:s, s:s, s:b}", "check", mu_drill_text(subject, "check"),
                                    "name", mu_drill_text(subject, "name"), "compared",
                                    json_object_get(subject, "digest") != NULL));

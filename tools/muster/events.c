@@ -21,7 +21,7 @@ enum { HISTORY_LINES = 40, ALL_LINES = 2000, DEPTH_MAX = 6 };
 static void
 write_chained(const struct mu_tool *tool, const json_t *note)
 {
-    json_int_t depth = json_integer_value(json_object_get(note, "depth"));
+    json_int_t depth = mu_field_number(note, "depth");
     const char *at = mu_field_text(note, "at");
     const char *id = mu_field_text(note, "id");
     const char *cause = mu_field_text(note, "cause");

@@ -44,15 +44,6 @@ mu_live_drill_join(struct mu_arena *arena, json_t *nodes)
     return text.data ? text.data : "";
 }
 
-static int64_t
-time_of(const json_t *event)
-{
-    const char *at = mu_field_text(event, "at");
-    int64_t at_ms;
-
-    return at && mu_time_parse(at, &at_ms) == 0 ? at_ms : INT64_MAX;
-}
-
 /* A service is down from the launch of its stop, demotion or fencing, or from a failed monitor. */
 static bool
 edge_read(const struct mu_live_drill *drill, const struct mu_live_drill_service *service,
@@ -61,9 +52,11 @@ edge_read(const struct mu_live_drill *drill, const struct mu_live_drill_service 
     const json_t *operation = json_object_get(event, "operation");
     const char *resource = mu_field_text(event, "resource");
     bool is_ok = mu_field_is_true(operation, "ok");
-    int64_t launched_ms = time_of(json_object_get(drill->events, mu_field_text(event, "cause")));
+    int64_t launched_ms = mu_field_time_or(
+        json_object_get(drill->events, mu_field_text(event, "cause")), "at", INT64_MAX);
 
-    *edge = (struct edge){.at_ms = time_of(event), .node = mu_field_text(event, "node")};
+    *edge = (struct edge){.at_ms = mu_field_time_or(event, "at", INT64_MAX),
+                          .node = mu_field_text(event, "node")};
     if (!operation || !edge->node || (resource && !mu_text_is_instance(resource, service->id))) {
         return false;
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/field.h"
 #include "base/time.h"
 #include "explain/why.h"
 #include "show/hazard.h"
@@ -33,7 +34,7 @@ write_plan(struct mu_tool *tool, const json_t *plan)
                              .width = tool->width,
                              .is_color = tool->is_color};
     const json_t *flights = json_object_get(plan, "flights");
-    const char *now = json_string_value(json_object_get(plan, "now"));
+    const char *now = mu_field_text(plan, "now");
     struct mu_text_buffer text;
     int64_t now_ms = 0;
     const json_t *one;
@@ -45,15 +46,14 @@ write_plan(struct mu_tool *tool, const json_t *plan)
     json_array_foreach(flights, i, one)
     {
         struct mu_table_row *row = mu_table_add(&table);
-        const char *since = json_string_value(json_object_get(one, "since"));
+        const char *since = mu_field_text(one, "since");
         char span[MU_TIME_SIZE];
         int64_t since_ms;
 
         row->indent = 2;
-        row->cells[0].text = json_string_value(json_object_get(one, "task"));
-        row->cells[1].text =
-            json_string_value(json_object_get(one, "resource"));
-        row->cells[2].text = json_string_value(json_object_get(one, "node"));
+        row->cells[0].text = mu_field_text(one, "task");
+        row->cells[1].text = mu_field_text(one, "resource");
+        row->cells[2].text = mu_field_text(one, "node");
         row->cells[3].text = "running";
         if (since && mu_time_parse(since, &since_ms) == 0) {
             mu_time_span(now_ms - since_ms, span);
@@ -63,23 +63,21 @@ write_plan(struct mu_tool *tool, const json_t *plan)
     }
     json_array_foreach(json_object_get(plan, "actions"), i, one)
     {
-        const char *kind = json_string_value(json_object_get(one, "kind"));
-        const char *task = json_string_value(json_object_get(one, "task"));
-        const char *wait = json_string_value(json_object_get(one, "waits_for"));
-        const char *cause = json_string_value(json_object_get(one, "cause"));
+        const char *kind = mu_field_text(one, "kind");
+        const char *task = mu_field_text(one, "task");
+        const char *wait = mu_field_text(one, "waits_for");
+        const char *cause = mu_field_text(one, "cause");
         struct mu_table_row *row;
 
-        if (json_is_true(json_object_get(one, "in_flight")) ||
-            (kind && strcmp(kind, "pseudo") == 0) ||
+        if (mu_field_is_true(one, "in_flight") || (kind && strcmp(kind, "pseudo") == 0) ||
             (!tool->is_full && task && strcmp(task, "monitor") == 0)) {
             continue;
         }
         row = mu_table_add(&table);
         row->indent = 2;
         row->cells[0].text = task;
-        row->cells[1].text =
-            json_string_value(json_object_get(one, "resource"));
-        row->cells[2].text = json_string_value(json_object_get(one, "node"));
+        row->cells[1].text = mu_field_text(one, "resource");
+        row->cells[2].text = mu_field_text(one, "node");
         row->cells[3].text = mu_why_first_line(&tool->arena, &cause);
         while (cause) {
             mu_table_add(&table)->cells[3].text = mu_why_step(&tool->arena, &cause);

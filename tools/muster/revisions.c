@@ -64,8 +64,7 @@ write_table(struct mu_tool *tool, const json_t *revisions)
     row->cells[4].text = "MESSAGE";
     json_array_foreach(revisions, i, one)
     {
-        json_int_t objects =
-            json_integer_value(json_object_get(one, "objects"));
+        json_int_t objects = mu_field_number(one, "objects");
         bool is_kept = mu_field_is_true(one, "kept");
 
         row = mu_table_add(&table);

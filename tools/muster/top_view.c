@@ -70,9 +70,7 @@ line_add(struct screen *screen, enum mu_table_color color, const char *text)
 static const char *
 word_of(const json_t *object, const char *name)
 {
-    const char *text = mu_field_text(object, name);
-
-    return text ? text : "?";
+    return mu_field_text_or(object, name, "?");
 }
 
 static const char *
@@ -211,23 +209,21 @@ add_node_row(struct screen *screen, const json_t *node)
     const char *load = overload ? overload : mu_load_text_brief(node, screen->arena);
 
     row_add(screen,
-            mu_field_is_true(node, "unclean") ? MU_TABLE_RED
-            : !is_online || overload || (state && strcmp(state, "online") != 0)
-                ? MU_TABLE_YELLOW
-                : MU_TABLE_PLAIN,
-            mu_text_make(
-                screen->arena, "%s%s  %3d resources  %s%s%s%s%s",
-                pad(screen, mu_field_text(node, "name"), screen->name_width),
-                pad(screen, state ? state : "?", CELL_WIDTH_MAX),
-                (int)json_integer_value(json_object_get(node, "resources")),
-                load && is_online ? mu_text_make(screen->arena, "%s  ", load) : "",
-                mu_field_is_true(node, "coordinator") ? "coordinator  "
-                : mu_status_fold_is_remote(node)
-                    ? mu_text_make(screen->arena, "%s  ",
-                                   mu_muster_status_remote(node, screen->arena))
-                    : "",
-                since ? "since " : "", since ? since : "",
-                reason ? mu_text_make(screen->arena, "  %s", reason) : ""));
+            mu_field_is_true(node, "unclean")                                   ? MU_TABLE_RED
+            : !is_online || overload || (state && strcmp(state, "online") != 0) ? MU_TABLE_YELLOW
+                                                                                : MU_TABLE_PLAIN,
+            mu_text_make(screen->arena, "%s%s  %3d resources  %s%s%s%s%s",
+                         pad(screen, mu_field_text(node, "name"), screen->name_width),
+                         pad(screen, state ? state : "?", CELL_WIDTH_MAX),
+                         (int)mu_field_number(node, "resources"),
+                         load && is_online ? mu_text_make(screen->arena, "%s  ", load) : "",
+                         mu_field_is_true(node, "coordinator") ? "coordinator  "
+                         : mu_status_fold_is_remote(node)
+                             ? mu_text_make(screen->arena, "%s  ",
+                                            mu_muster_status_remote(node, screen->arena))
+                             : "",
+                         since ? "since " : "", since ? since : "",
+                         reason ? mu_text_make(screen->arena, "  %s", reason) : ""));
 }
 
 static const char *
@@ -450,7 +446,7 @@ show_rows(struct screen *screen, size_t below, bool is_selecting)
 static void
 add_flight(struct screen *screen, const json_t *flight)
 {
-    int64_t timeout_ms = json_integer_value(json_object_get(flight, "timeout"));
+    int64_t timeout_ms = mu_field_number(flight, "timeout");
     const char *since = mu_field_text(flight, "since");
     const char *resource = mu_field_text(flight, "resource");
     const char *node = mu_field_text(flight, "node");

@@ -161,13 +161,5 @@ mu_classic_facts_fence_state(const json_t *fence)
 int64_t
 mu_classic_facts_fence_time(const json_t *fence)
 {
-    const char *ended = mu_field_text(fence, "ended");
-    const char *asked = mu_field_text(fence, "asked");
-    int64_t wall_ms = 0;
-
-    ended = ended ? ended : asked;
-    if (!ended || mu_time_parse(ended, &wall_ms)) {
-        return 0;
-    }
-    return wall_ms;
+    return mu_field_time_or(fence, mu_field_text(fence, "ended") ? "ended" : "asked", 0);
 }

@@ -149,8 +149,7 @@ mu_pcmk_node_run(struct mu_tool *tool, int argc, char **argv)
     }
     switch (what) {
     case 'n':
-        (void)puts(mu_field_text(nodes, "local") ? mu_field_text(nodes, "local")
-                                                 : "");
+        (void)puts(mu_field_text_or(nodes, "local", ""));
         break;
     case 'R':
         code = remove_node(tool, nodes, id);

@@ -230,15 +230,6 @@ fencing_of(struct mu_tool *tool, json_t **ret_fencing)
     return code;
 }
 
-static int64_t
-time_ms(const json_t *one, const char *name)
-{
-    const char *text = mu_field_text(one, name);
-    int64_t ms = 0;
-
-    return text && mu_time_parse(text, &ms) == 0 ? ms : 0;
-}
-
 /* The one that was asked for last and was to end the node: to be let in, as it
  * is at each start with some devices, is no fencing. */
 static const json_t *
@@ -250,9 +241,8 @@ newest(const json_t *fencing, const char *node)
 
     json_array_foreach(fencing, i, one)
     {
-        if (mu_field_is(one, "target", node) &&
-            !mu_field_is(one, "action", "on") &&
-            (!found || time_ms(one, "asked") >= time_ms(found, "asked"))) {
+        if (mu_field_is(one, "target", node) && !mu_field_is(one, "action", "on") &&
+            (!found || mu_field_time_or(one, "asked", 0) >= mu_field_time_or(found, "asked", 0))) {
             found = one;
         }
     }
@@ -300,7 +290,7 @@ wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
 
         code = fencing_of(tool, &fencing);
         one = newest(fencing, call->node);
-        if (one && time_ms(one, "ended") >= since_ms) {
+        if (one && mu_field_time_or(one, "ended", 0) >= since_ms) {
             word = is_sufficient(call, one) ? outcome(one) : "failed";
         }
         json_decref(fencing);
@@ -338,8 +328,7 @@ fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
     const json_t *one = newest(fencing, call->node);
     const char *word = one && is_sufficient(call, one) ? outcome(one) : "failed";
     bool is_under_way = strcmp(word, "pending") == 0;
-    bool is_done =
-        strcmp(word, "success") == 0 && time_ms(one, "ended") >= since_ms;
+    bool is_done = strcmp(word, "success") == 0 && mu_field_time_or(one, "ended", 0) >= since_ms;
 
     json_decref(fencing);
     if (code || is_done) {
@@ -386,7 +375,7 @@ last_success(const json_t *fencing, const char *node)
     {
         if (is_about(one, node) && !mu_field_is(one, "action", "on") &&
             mu_field_is(one, "state", "done") &&
-            (!found || time_ms(one, "ended") >= time_ms(found, "ended"))) {
+            (!found || mu_field_time_or(one, "ended", 0) >= mu_field_time_or(found, "ended", 0))) {
             found = one;
         }
     }
@@ -405,7 +394,7 @@ event_add(struct mu_text_buffer *text, const json_t *one)
     bool is_pending = strcmp(status, "pending") == 0;
     const char *delegate = is_pending ? NULL : by;
     const char *ended =
-        is_pending ? NULL : mu_classic_words_utc(text->arena, time_ms(one, "ended"));
+        is_pending ? NULL : mu_classic_words_utc(text->arena, mu_field_time_or(one, "ended", 0));
 
     if (mu_pcmk_result_wants_xml()) {
         mu_pcmk_result_add(
@@ -466,7 +455,7 @@ history_print(struct mu_tool *tool, const struct call *call, const json_t *fenci
         return;
     }
     if (call->is_quiet && last) {
-        mu_text_buffer_add(&text, "%lld\n", (long long)(time_ms(last, "ended") / 1000));
+        mu_text_buffer_add(&text, "%lld\n", (long long)(mu_field_time_or(last, "ended", 0) / 1000));
     }
     mu_output_print(text.data);
     mu_pcmk_result_info(tool, "%zu event%s found", count, count == 1 ? "" : "s");
@@ -475,7 +464,7 @@ history_print(struct mu_tool *tool, const struct call *call, const json_t *fenci
 static void
 last_print(struct mu_tool *tool, const char *node, const json_t *last)
 {
-    int64_t ended_ms = time_ms(last, "ended");
+    int64_t ended_ms = mu_field_time_or(last, "ended", 0);
 
     if (!last) {
         mu_pcmk_result_info(tool, "Node %s has never been fenced", node);
