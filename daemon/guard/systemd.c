@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/value.h"
 
 enum { FIRST_FD = 3 };
 
@@ -17,27 +18,19 @@ static struct sockaddr_un address = {.sun_family = AF_UNIX};
 static socklen_t address_size; /* 0: there is no systemd. */
 static bool has_store;
 
-static int64_t
-variable_read(const char *name)
-{
-    const char *text = getenv(name);
-    int64_t value = 0;
-
-    return text && mu_text_parse_int64(text, &value) == 0 ? value : 0;
-}
-
 int
 mu_guardd_systemd_init(void)
 {
     const char *path = getenv("NOTIFY_SOCKET");
-    bool has_fd = variable_read("LISTEN_PID") == getpid() && variable_read("LISTEN_FDS") > 0;
+    bool has_fd = mu_value_number(getenv("LISTEN_PID"), 0) == getpid() &&
+                  mu_value_number(getenv("LISTEN_FDS"), 0) > 0;
 
     if (path && (path[0] == '/' || path[0] == '@') &&
         mu_text_format(address.sun_path, sizeof(address.sun_path), "%s", path)) {
         address.sun_path[0] = path[0] == '@' ? '\0' : '/';
         address_size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(path));
     }
-    has_store = variable_read("FDSTORE") > 0;
+    has_store = mu_value_number(getenv("FDSTORE"), 0) > 0;
     (void)unsetenv("LISTEN_PID");
     return has_fd && fcntl(FIRST_FD, F_SETFD, FD_CLOEXEC) == 0 ? FIRST_FD : -1;
 }

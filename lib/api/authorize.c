@@ -9,6 +9,7 @@
 #include "api/request.h"
 #include "base/field.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
 #include "model/acl_override.h"
@@ -18,10 +19,7 @@
 bool
 mu_authorize_has_acls(const struct mu_state *state)
 {
-    const char *value = mu_config_option(state->config, "enable-acl");
-    bool is_true = false;
-
-    return value && mu_text_parse_bool(value, &is_true) == 0 && is_true;
+    return mu_value_bool(mu_config_option(state->config, "enable-acl"), false);
 }
 
 enum mu_authorize_scope

@@ -4,6 +4,7 @@
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "doc/doc_child.h"
 #include "model/acl_override.h"
 #include "model/names.h"
 
@@ -83,9 +84,7 @@ probe_add(struct evaluation *work, const char *key, const char *name,
 static struct mu_doc_element *
 section_get(struct evaluation *work, const char *name)
 {
-    struct mu_doc_element *section = mu_doc_first_named(work->configuration, name);
-
-    return section ? section : mu_doc_add(work->configuration, name);
+    return mu_doc_ensure_child(work->configuration, name, NULL);
 }
 
 static enum mu_acl_access

@@ -43,12 +43,7 @@ param_of(const struct mu_params_context *context, const char *name,
     struct mu_params params;
 
     mu_params_resolve_values(arena, context, "start", 0, &params);
-    for (uint32_t i = 0; i < params.params_count; i++) {
-        if (strcmp(params.params[i].name, name) == 0) {
-            return params.params[i].value;
-        }
-    }
-    return NULL;
+    return mu_pair_find(params.params, params.params_count, name);
 }
 
 static void

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "base/value.h"
 #include "load/level.h"
 
 static bool
@@ -19,12 +20,10 @@ is_percentage(const char *value)
 static int64_t
 score_read(const char *score)
 {
-    int64_t number;
-
     if (score && mu_text_casecmp(score + (score[0] == '+'), "INFINITY") == 0) {
         return INT64_MAX;
     }
-    return score && mu_text_parse_int64(score, &number) == 0 ? number : 0;
+    return mu_value_number(score, 0);
 }
 
 /* Returns whether 'score' exceeds every stickiness in the configuration of 'location'. It is

@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "model/cib_request.h"
+
 /* The three states of one element; those that do not exist are null. */
 struct sides {
     const struct mu_doc_element *current;
@@ -17,16 +19,6 @@ struct work {
     struct mu_report *report;
     bool is_forced;
 };
-
-static const struct mu_doc_element *
-configuration_of(const struct mu_doc *doc)
-{
-    const struct mu_doc_element *root = mu_doc_root(doc);
-
-    return mu_doc_is(root, "configuration")
-               ? root
-               : mu_doc_first_named(root, "configuration");
-}
 
 /* Returns the child of 'parent' that is the same thing as 'child'. */
 static const struct mu_doc_element *
@@ -164,9 +156,9 @@ mu_merge_config(const struct mu_merge *merge, struct mu_report *report)
     struct work work = {.doc = mu_doc_copy(merge->current),
                         .report = report,
                         .is_forced = merge->is_forced};
-    struct sides sides = {.current = configuration_of(work.doc),
-                          .before = configuration_of(merge->before),
-                          .after = configuration_of(merge->after)};
+    struct sides sides = {.current = mu_cib_request_section(work.doc, "configuration"),
+                          .before = mu_cib_request_section(merge->before, "configuration"),
+                          .after = mu_cib_request_section(merge->after, "configuration")};
     size_t errors_count = report->errors_count;
 
     if (!sides.current || !sides.before || !sides.after) {
@@ -176,7 +168,7 @@ mu_merge_config(const struct mu_merge *merge, struct mu_report *report)
         children_merge(&work, &sides);
     }
     if (report->errors_count == errors_count) {
-        const struct mu_doc_element *old = configuration_of(merge->current);
+        const struct mu_doc_element *old = mu_cib_request_section(merge->current, "configuration");
 
         struct mu_doc_element *merged =
             mu_doc_make_copy(merge->current, sides.current);

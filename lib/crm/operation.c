@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "crm/edit_private.h"
+#include "doc/doc_child.h"
 
 /* Those that run once when the cluster wants them. */
 static const char *const once[] = {
@@ -27,14 +29,6 @@ primitive_get(struct mu_edit *edit, const char *id, bool takes_template,
     }
     *ret_result = mu_workspace_missing(&edit->workspace, NULL, "primitive", id);
     return NULL;
-}
-
-static struct mu_doc_element *
-operations_get(struct mu_doc_element *primitive)
-{
-    struct mu_doc_element *found = mu_doc_first_named(primitive, "operations");
-
-    return found ? found : mu_doc_add(primitive, "operations");
 }
 
 static struct mu_doc_element *
@@ -67,7 +61,7 @@ mu_operation_advise(struct mu_doc *cib, const char *id,
         return mu_edit_end(&edit, r);
     }
     primitive = primitive_get(&edit, id, true, &r);
-    operations = primitive ? operations_get(primitive) : NULL;
+    operations = primitive ? mu_doc_ensure_child(primitive, "operations", NULL) : NULL;
     for (size_t i = 0; operations && i < agent->actions_count; i++) {
         const struct mu_verify_action *action = &agent->actions[i];
         struct mu_doc_element *op = op_find(operations, action->name);
@@ -178,7 +172,7 @@ mu_operation_trace(struct mu_doc *cib, const struct mu_operation_trace *trace,
         return mu_edit_end(&edit, r);
     }
     primitive = primitive_get(&edit, trace->id, false, &r);
-    operations = primitive ? operations_get(primitive) : NULL;
+    operations = primitive ? mu_doc_ensure_child(primitive, "operations", NULL) : NULL;
     for (size_t i = 0; operations && trace->is_on && i < TRACED_COUNT; i++) {
         if ((trace->name
                  ? strcmp(trace->name, once[i]) == 0
@@ -207,14 +201,6 @@ mu_operation_trace(struct mu_doc *cib, const struct mu_operation_trace *trace,
     return mu_edit_end(&edit, r);
 }
 
-static int32_t
-depth_parse(const char *text)
-{
-    int32_t depth;
-
-    return text && mu_text_parse_score(text, &depth) == 0 ? depth : 0;
-}
-
 /* Returns the depth whose advice applies: the greatest that does not exceed 'level', or else the
  * least. */
 static int32_t
@@ -224,7 +210,7 @@ depth_choose(const struct mu_verify_agent *agent, const char *name, int32_t leve
     int32_t best = -1;
 
     for (size_t i = 0; i < agent->actions_count; i++) {
-        int32_t depth = depth_parse(agent->actions[i].depth);
+        int32_t depth = mu_value_score(agent->actions[i].depth, 0);
 
         if (strcmp(agent->actions[i].name, name) == 0) {
             least = depth < least ? depth : least;
@@ -240,7 +226,7 @@ mu_operation_find_longer_timeout(const struct mu_verify_agent *agent,
 {
     const char *name = mu_doc_get(op, "name");
     const char *timeout = mu_doc_get(op, "timeout");
-    int32_t depth = depth_choose(agent, name, depth_parse(level));
+    int32_t depth = depth_choose(agent, name, mu_value_score(level, 0));
     int64_t timeout_ms;
     int64_t advised_ms;
 
@@ -251,7 +237,7 @@ mu_operation_find_longer_timeout(const struct mu_verify_agent *agent,
         const struct mu_verify_action *action = &agent->actions[i];
 
         if (strcmp(action->name, name) == 0 && action->timeout &&
-            depth_parse(action->depth) == depth &&
+            mu_value_score(action->depth, 0) == depth &&
             mu_text_parse_duration(action->timeout, &advised_ms) == 0 && timeout_ms < advised_ms) {
             return action->timeout;
         }

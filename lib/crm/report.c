@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "crm/kinds.h"
 #include "crm/lexer.h"
+#include "model/names.h"
 
 enum {
     SENTENCE_SIZE_MAX = 512,
@@ -149,52 +150,6 @@ mu_report_suggest(struct mu_report *report, const char *word,
     }
 }
 
-static unsigned char
-lower(char c)
-{
-    return (unsigned char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-}
-
-/* How many letters must be inserted, removed, replaced or swapped with their
- * neighbour to make one word of the other, case apart. */
-static unsigned
-distance(const char *a, const char *b)
-{
-    unsigned rows[3][DISTANCE_LENGTH_MAX + 1];
-    unsigned *before = rows[0];
-    unsigned *above = rows[1];
-    unsigned *row = rows[2];
-    size_t a_length = strlen(a);
-    size_t b_length = strlen(b);
-
-    for (unsigned j = 0; j <= b_length; j++) {
-        above[j] = j;
-        before[j] = j;
-    }
-    for (size_t i = 1; i <= a_length; i++) {
-        unsigned *free_row = before;
-
-        row[0] = (unsigned)i;
-        for (size_t j = 1; j <= b_length; j++) {
-            unsigned char left = lower(a[i - 1]);
-            unsigned char right = lower(b[j - 1]);
-            unsigned best = above[j - 1] + (left != right);
-
-            best = above[j] + 1 < best ? above[j] + 1 : best;
-            best = row[j - 1] + 1 < best ? row[j - 1] + 1 : best;
-            if (i > 1 && j > 1 && left == lower(b[j - 2]) &&
-                lower(a[i - 2]) == right && before[j - 2] + 1 < best) {
-                best = before[j - 2] + 1;
-            }
-            row[j] = best;
-        }
-        before = above;
-        above = row;
-        row = free_row;
-    }
-    return above[b_length];
-}
-
 const char *
 mu_report_nearest(const char *word, const char *const *candidates, size_t count)
 {
@@ -211,7 +166,7 @@ mu_report_nearest(const char *word, const char *const *candidates, size_t count)
         if (strlen(candidates[i]) > DISTANCE_LENGTH_MAX) {
             continue;
         }
-        differs = distance(word, candidates[i]);
+        differs = mu_names_distance(word, candidates[i], DISTANCE_LENGTH_MAX);
         if (differs < least || (differs == least && !nearest)) {
             least = differs;
             nearest = candidates[i];

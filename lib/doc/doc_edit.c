@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "base/panic.h"
+#include "doc/doc_child.h"
 #include "doc/doc_private.h"
 
 static struct mu_doc_pair *
@@ -331,4 +332,17 @@ mu_doc_private_link(struct mu_doc_element *parent, struct mu_doc_element *node,
     } else {
         parent->last = node;
     }
+}
+
+struct mu_doc_element *
+mu_doc_ensure_child(struct mu_doc_element *parent, const char *name, const char *id)
+{
+    struct mu_doc_element *child =
+        id ? mu_doc_first_with(parent, name, "id", id) : mu_doc_first_named(parent, name);
+
+    child = child ? child : mu_doc_add(parent, name);
+    if (id) {
+        mu_doc_set(child, "id", id);
+    }
+    return child;
 }

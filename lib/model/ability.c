@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "doc/doc.h"
 
 static const struct {
@@ -16,14 +17,6 @@ static const struct {
     {"on", MU_ABILITY_ON},         {"status", MU_ABILITY_STATUS},
     {"list", MU_ABILITY_LIST},     {"monitor", MU_ABILITY_MONITOR},
 };
-
-static bool
-is_yes(const char *value)
-{
-    bool yes = false;
-
-    return value && mu_text_parse_bool(value, &yes) == 0 && yes;
-}
 
 static void
 action_read(const struct mu_doc_element *element, struct mu_ability *ability)
@@ -36,8 +29,8 @@ action_read(const struct mu_doc_element *element, struct mu_ability *ability)
         }
     }
     if (name && strcmp(name, "on") == 0) {
-        ability->is_automatic |= is_yes(mu_doc_get(element, "automatic"));
-        ability->is_on_target |= is_yes(mu_doc_get(element, "on_target"));
+        ability->is_automatic |= mu_value_bool(mu_doc_get(element, "automatic"), false);
+        ability->is_on_target |= mu_value_bool(mu_doc_get(element, "on_target"), false);
     }
 }
 
@@ -77,12 +70,7 @@ mu_ability_read(struct mu_span metadata, struct mu_ability *ret_ability,
 static const char *
 param_of(const struct mu_call_wish *wish, const char *name)
 {
-    for (uint32_t i = 0; i < wish->params_count; i++) {
-        if (strcmp(wish->params[i].name, name) == 0) {
-            return wish->params[i].value;
-        }
-    }
-    return NULL;
+    return mu_pair_find(wish->params, wish->params_count, name);
 }
 
 /* Returns the word that the device's parameters put in the place of an action,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/index.h"
+#include "doc/doc_child.h"
 #include "model/names.h"
 
 enum power {
@@ -115,28 +116,20 @@ references_collect(struct mu_arena *arena, const struct mu_doc *cib,
     }
 }
 
-static struct mu_doc_element *
-child_get(struct mu_doc_element *parent, const char *name)
-{
-    struct mu_doc_element *child = mu_doc_first_named(parent, name);
-
-    return child ? child : mu_doc_add(parent, name);
-}
-
 /* Returns a copy with the elements that a role usually names before they exist. */
 static struct mu_doc *
 with_placeholders(const struct mu_doc *cib)
 {
     struct mu_doc *copy = mu_doc_copy(cib);
     struct mu_doc_element *configuration =
-        child_get(mu_doc_edit(copy, mu_doc_root(copy)), "configuration");
-    struct mu_doc_element *resources = child_get(configuration, "resources");
+        mu_doc_ensure_child(mu_doc_edit(copy, mu_doc_root(copy)), "configuration", NULL);
+    struct mu_doc_element *resources = mu_doc_ensure_child(configuration, "resources", NULL);
 
-    (void)child_get(child_get(configuration, "alerts"), "alert");
-    (void)child_get(resources, "primitive");
+    (void)mu_doc_ensure_child(mu_doc_ensure_child(configuration, "alerts", NULL), "alert", NULL);
+    (void)mu_doc_ensure_child(resources, "primitive", NULL);
     for (struct mu_doc_element *one = resources; one; one = mu_doc_walk(one, resources)) {
         if (mu_doc_is(one, "primitive")) {
-            (void)child_get(one, "instance_attributes");
+            (void)mu_doc_ensure_child(one, "instance_attributes", NULL);
         }
     }
     return copy;

@@ -175,12 +175,7 @@ mu_agent_env_finish(struct mu_agent_env *env)
 const char *
 mu_agent_param(const struct mu_exec_request *request, const char *name)
 {
-    for (uint32_t i = 0; i < request->params_count; i++) {
-        if (strcmp(request->params[i].name, name) == 0) {
-            return request->params[i].value;
-        }
-    }
-    return NULL;
+    return mu_pair_find(request->params, request->params_count, name);
 }
 
 /* Agents see the number of an instance only where instances differ. */

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/panic.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "doc/doc_stream.h"
 #include "model/cib_status_op.h"
@@ -815,15 +816,6 @@ flights_resolve(struct reader *reader)
     reader->flights.count = kept;
 }
 
-static bool
-flag_of(const struct mu_doc_element *cib, const char *name)
-{
-    const char *value = mu_doc_get(cib, name);
-    bool flag = false;
-
-    return value && mu_text_parse_bool(value, &flag) == 0 && flag;
-}
-
 static uint32_t
 coordinator_find(const struct mu_status *status, const char *id)
 {
@@ -868,8 +860,8 @@ snapshot_make(struct reader *reader, const struct mu_config *config,
         date_s > -INT64_MAX / 1000 && date_s < INT64_MAX / 1000) {
         snapshot->now_ms = date_s * 1000;
     }
-    snapshot->is_quorate = flag_of(cib, "have-quorum");
-    snapshot->had_quorum = flag_of(cib, "no-quorum-panic");
+    snapshot->is_quorate = mu_value_bool(mu_doc_get(cib, "have-quorum"), false);
+    snapshot->had_quorum = mu_value_bool(mu_doc_get(cib, "no-quorum-panic"), false);
     snapshot->coordinator =
         coordinator_find(status, mu_doc_get(cib, "dc-uuid"));
     return snapshot;

@@ -4,17 +4,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 
 enum { SCORE_MAX = 1000000 };
-
-/* Text that is not a number counts as 0. */
-static int64_t
-score_of(const char *text)
-{
-    int32_t score = 0;
-
-    return mu_text_parse_score(text, &score) == 0 ? score : 0;
-}
 
 void
 mu_cib_update_set(struct mu_doc_element *element, const char *name,
@@ -25,9 +17,8 @@ mu_cib_update_set(struct mu_doc_element *element, const char *name,
 
     if (old && strncmp(value, name, length) == 0 && value[length] == '+' &&
         (value[length + 1] == '+' || value[length + 1] == '=')) {
-        int64_t sum =
-            score_of(old) +
-            (value[length + 1] == '+' ? 1 : score_of(value + length + 2));
+        int64_t sum = mu_value_score(old, 0) +
+                      (value[length + 1] == '+' ? 1 : mu_value_score(value + length + 2, 0));
 
         mu_cib_update_counter_set(element, name,
                                   sum > SCORE_MAX ? SCORE_MAX : sum);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "doc/doc_child.h"
 #include "model/cib_schema.h"
 #include "model/names.h"
 
@@ -122,15 +123,8 @@ static struct mu_doc_element *
 set_get(const struct upgrade *upgrade, struct mu_doc_element *owner,
         const char *stem, const char *suffix)
 {
-    const char *id = mu_text_make(upgrade->arena, NEW_ID "%s%s", stem, suffix);
-    struct mu_doc_element *set =
-        mu_doc_first_with(owner, "meta_attributes", "id", id);
-
-    if (!set) {
-        set = mu_doc_add(owner, "meta_attributes");
-        mu_doc_set(set, "id", id);
-    }
-    return set;
+    return mu_doc_ensure_child(owner, "meta_attributes",
+                               mu_text_make(upgrade->arena, NEW_ID "%s%s", stem, suffix));
 }
 
 /* Moves 'pair' into 'set' of 'owner', or into a set of its own if a rule

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "model/advice.h"
 #include "model/config_bundle.h"
@@ -706,7 +707,6 @@ mu_params_is_promotable(const struct mu_config *config, uint32_t index, int64_t 
     };
     const struct mu_config_resource *resource = &config->resources[context.resource];
     const char *text;
-    bool is_true = false;
 
     if (resource->kind == MU_RESOURCE_BUNDLE) {
         context.resource = mu_config_bundle_clone(config, context.resource);
@@ -719,7 +719,7 @@ mu_params_is_promotable(const struct mu_config *config, uint32_t index, int64_t 
     text = resource->kind == MU_RESOURCE_CLONE
                ? mu_params_meta(&context, "promotable", NULL)
                : NULL;
-    return text && mu_text_parse_bool(text, &is_true) == 0 && is_true;
+    return mu_value_bool(text, false);
 }
 
 /* Agents of other classes are not told which instance they are. */
@@ -744,10 +744,8 @@ bool
 mu_params_is_unique(const struct mu_params_context *context)
 {
     const char *text = mu_params_meta(context, "globally-unique", context->next);
-    bool is_true = false;
 
-    return text && mu_text_parse_bool(text, &is_true) == 0 && is_true &&
-           can_be_unique(context->config, context->resource);
+    return mu_value_bool(text, false) && can_be_unique(context->config, context->resource);
 }
 
 const char *

@@ -4,16 +4,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "doc/doc.h"
-
-static bool
-is_yes(const struct mu_doc_element *element, const char *name)
-{
-    const char *value = mu_doc_get(element, name);
-    bool yes = false;
-
-    return value && mu_text_parse_bool(value, &yes) == 0 && yes;
-}
 
 /* Tells whether the agent keeps to OCF 1.1 or later. Before, "reload" is what
  * takes new parameters; since then it is for the service's own files. */
@@ -76,10 +68,11 @@ mu_reload_read(struct mu_arena *arena, struct mu_span metadata,
         if (!name || !mu_doc_is(at, "parameter")) {
             continue;
         }
-        if (is_new ? !is_yes(at, "reloadable") : is_yes(at, "unique")) {
+        if (is_new ? !mu_value_bool(mu_doc_get(at, "reloadable"), false)
+                   : mu_value_bool(mu_doc_get(at, "unique"), false)) {
             mu_text_buffer_add(&restart, "%s ", name);
         }
-        if (is_yes(at, "private")) {
+        if (mu_value_bool(mu_doc_get(at, "private"), false)) {
             mu_text_buffer_add(&secret, "%s ", name);
         }
     }

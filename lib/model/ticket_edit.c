@@ -122,12 +122,7 @@ mu_ticket_edit(struct mu_arena *arena, struct mu_status_ticket *ticket,
 const char *
 mu_ticket_get_attribute(const struct mu_status_ticket *ticket, const char *name)
 {
-    for (uint32_t i = 0; i < ticket->attributes_count; i++) {
-        if (strcmp(ticket->attributes[i].name, name) == 0) {
-            return ticket->attributes[i].value;
-        }
-    }
-    return NULL;
+    return mu_pair_find(ticket->attributes, ticket->attributes_count, name);
 }
 
 const struct mu_status_ticket *

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "explain/why.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
@@ -285,10 +286,7 @@ instances_make(struct build *build)
 static bool
 meta_is(const struct mu_params_context *context, const char *name, bool otherwise)
 {
-    const char *value = mu_params_meta(context, name, NULL);
-    bool is_so;
-
-    return value && mu_text_parse_bool(value, &is_so) == 0 ? is_so : otherwise;
+    return mu_value_bool(mu_params_meta(context, name, NULL), otherwise);
 }
 
 /* What the configuration says of an item itself. */

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "doc/doc.h"
 #include "model/hook.h"
@@ -20,15 +21,6 @@ struct mu_agent_rules_answer {
     const char *name;                    /* CLASS:PROVIDER:TYPE */
     const struct mu_verify_agent *agent; /* Null: there is none. */
 };
-
-static bool
-is_true(const struct mu_doc_element *element, const char *name)
-{
-    const char *text = mu_doc_get(element, name);
-    bool value = false;
-
-    return text && mu_text_parse_bool(text, &value) == 0 && value;
-}
 
 /* Tells whether the cluster itself says this to a fence agent. */
 static bool
@@ -59,12 +51,11 @@ parameters_read(struct mu_arena *arena, const struct mu_doc_element *root,
                 .name = mu_arena_strdup(arena, name),
                 .old_name = old_name ? mu_arena_strdup(arena, old_name) : NULL,
                 /* What has a default need not be given, nor a name of old. */
-                .is_required = is_true(item, "required") &&
-                               !is_true(item, "deprecated") &&
-                               (!value || !*value) &&
-                               !(is_fence && is_supplied(name)),
-                .is_unique =
-                    is_true(item, "unique") || mu_doc_get(item, "unique-group"),
+                .is_required = mu_value_bool(mu_doc_get(item, "required"), false) &&
+                               !mu_value_bool(mu_doc_get(item, "deprecated"), false) &&
+                               (!value || !*value) && !(is_fence && is_supplied(name)),
+                .is_unique = mu_value_bool(mu_doc_get(item, "unique"), false) ||
+                             mu_doc_get(item, "unique-group"),
             };
         }
     }
@@ -84,7 +75,7 @@ actions_read(struct mu_arena *arena, const struct mu_doc_element *root,
     for (; item; item = mu_doc_next_named(item, "action")) {
         const char *name = mu_doc_get(item, "name");
 
-        agent->is_automatic |= is_true(item, "automatic");
+        agent->is_automatic |= mu_value_bool(mu_doc_get(item, "automatic"), false);
         if (name) {
             *mu_vec_add(arena, &actions) = (struct mu_verify_action){
                 .name = mu_arena_strdup(arena, name),

@@ -3,26 +3,16 @@
 
 #include <string.h>
 
+#include "model/cib_request.h"
+
 /* Tells the default that a cluster began with from what people have set. */
 #define BEGUN_ID "new-cluster-resource-stickiness"
 #define BEGUN_VALUE "1"
 
-static const struct mu_doc_element *
-section_of(const struct mu_doc *doc, const char *name)
-{
-    const struct mu_doc_element *root = mu_doc_root(doc);
-    const struct mu_doc_element *configuration =
-        mu_doc_is(root, "configuration")
-            ? root
-            : mu_doc_first_named(root, "configuration");
-
-    return configuration ? mu_doc_first_named(configuration, name) : NULL;
-}
-
 static bool
 has_any(const struct mu_doc *doc, const char *section)
 {
-    const struct mu_doc_element *found = section_of(doc, section);
+    const struct mu_doc_element *found = mu_cib_request_section(doc, section);
 
     return found && mu_doc_first(found);
 }
@@ -30,7 +20,7 @@ has_any(const struct mu_doc *doc, const char *section)
 static bool
 has_stickiness(const struct mu_doc *doc)
 {
-    const struct mu_doc_element *top = section_of(doc, "rsc_defaults");
+    const struct mu_doc_element *top = mu_cib_request_section(doc, "rsc_defaults");
 
     for (const struct mu_doc_element *at = top; at; at = mu_doc_walk(at, top)) {
         if (mu_doc_is(at, "nvpair") && mu_doc_get(at, "name") &&
@@ -45,7 +35,7 @@ has_stickiness(const struct mu_doc *doc)
 static struct mu_doc_element *
 defaults_get(struct mu_doc *doc)
 {
-    const struct mu_doc_element *section = section_of(doc, "rsc_defaults");
+    const struct mu_doc_element *section = mu_cib_request_section(doc, "rsc_defaults");
     const struct mu_doc_element *set =
         section ? mu_doc_first_named(section, "meta_attributes") : NULL;
     struct mu_doc_element *made;
@@ -56,10 +46,11 @@ defaults_get(struct mu_doc *doc)
     if (set) {
         return mu_doc_edit(doc, set);
     }
-    made = section ? mu_doc_edit(doc, section)
-                   : mu_doc_add(mu_doc_edit(doc, mu_doc_parent(section_of(
-                                                     doc, "resources"))),
-                                "rsc_defaults");
+    made =
+        section
+            ? mu_doc_edit(doc, section)
+            : mu_doc_add(mu_doc_edit(doc, mu_doc_parent(mu_cib_request_section(doc, "resources"))),
+                         "rsc_defaults");
     made = mu_doc_add(made, "meta_attributes");
     mu_doc_set(made, "id", "rsc-options");
     return made;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "base/value.h"
 #include "crm/edit.h"
 #include "model/config.h"
 #include "replica/fence.h"
@@ -316,9 +317,8 @@ end_permanent_standby(struct mu_cib_edit *edit, void *context)
     for (size_t i = 0; i < change->nodes_count && !code; i++) {
         const char *value = mu_edit_get_of_node(edit->doc, change->nodes[i], MU_EDIT_PARAMS, "standby");
         struct node_change off = {.kind = CHANGE_STANDBY, .nodes = &change->nodes[i], .nodes_count = 1};
-        bool is_on;
 
-        if (value && mu_text_parse_bool(value, &is_on) == 0 && is_on) {
+        if (mu_value_bool(value, false)) {
             code = change_nodes(edit, &off);
         }
     }

@@ -8,6 +8,7 @@
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "base/value.h"
 #include "crm/operation.h"
 #include "crm/values.h"
 #include "model/names.h"
@@ -40,29 +41,19 @@ operation_build(const struct mu_doc_element *op,
                      number_build(op, "rc-code"));
 }
 
-/* Returns -1 if the attribute is absent. */
-static int64_t
-number_of(const struct mu_doc_element *element, const char *name)
-{
-    const char *text = mu_doc_get(element, name);
-    int64_t number;
-
-    return text && mu_text_parse_int64(text, &number) == 0 ? number : -1;
-}
-
 /* "1 (error): port 80 is in use". */
 static const char *
 result_text(struct mu_arena *arena, const struct mu_doc_element *op)
 {
     const char *reason = mu_phrase_translate(arena, mu_doc_get(op, "exit-reason"));
-    int64_t rc = number_of(op, "rc-code");
+    int64_t rc = mu_value_number(mu_doc_get(op, "rc-code"), -1);
     bool has_reason = reason && *reason;
 
     if (mu_text_equal_or_null(mu_doc_get(op, "op-status"), "-1") || rc < 0) {
         return "pending";
     }
     return mu_text_make(arena, "%d (%s)%s%s", (int)rc,
-                        number_of(op, "op-status") == MU_OP_STATUS_TIMEOUT
+                        mu_value_number(mu_doc_get(op, "op-status"), -1) == MU_OP_STATUS_TIMEOUT
                             ? "timed out"
                             : mu_names_rc((int32_t)rc),
                         has_reason ? ": " : "", has_reason ? reason : "");
@@ -73,8 +64,8 @@ row_add(struct mu_table *table, const struct mu_doc_element *op,
         const struct mu_doc_element *node)
 {
     struct mu_arena *arena = table->arena;
-    int64_t interval_ms = number_of(op, "interval");
-    int64_t changed_s = number_of(op, "last-rc-change");
+    int64_t interval_ms = mu_value_number(mu_doc_get(op, "interval"), -1);
+    int64_t changed_s = mu_value_number(mu_doc_get(op, "last-rc-change"), -1);
     char changed[MU_TIME_SIZE] = "";
 
     if (table->rows.count == 0) {

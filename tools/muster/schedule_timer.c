@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/value.h"
 #include "job/shell_words.h"
 #include "tools/common/error.h"
 #include "tools/muster/schedule_unit.h"
@@ -33,14 +34,6 @@ static bool
 is_key(const struct mu_unit_setting *setting, const char *section, const char *key)
 {
     return strcmp(setting->section, section) == 0 && strcmp(setting->key, key) == 0;
-}
-
-static bool
-is_true(const char *text)
-{
-    bool value;
-
-    return mu_text_parse_bool(text, &value) == 0 && value;
 }
 
 static void
@@ -130,7 +123,7 @@ timer_setting_read(struct timer *timer, const struct mu_unit_setting *setting)
         }
     } else if (is_key(setting, "Timer", "Persistent")) {
         mu_import_set(timer->import, &timer->entry.params, "missed",
-                      is_true(setting->value) ? "once" : "skip");
+                      mu_value_bool(setting->value, false) ? "once" : "skip");
     } else if (is_key(setting, "Timer", "RandomizedDelaySec")) {
         duration_set(timer, setting, "random_delay");
     } else if (is_key(setting, "Timer", "AccuracySec")) {
@@ -185,7 +178,7 @@ service_setting_read(struct timer *timer, const struct mu_unit_setting *setting)
         environment_read(timer, setting);
     } else if (is_key(setting, "Service", "User")) {
         mu_import_set(timer->import, params, "user", expand(timer, setting, value));
-    } else if (is_key(setting, "Service", "DynamicUser") && is_true(value) &&
+    } else if (is_key(setting, "Service", "DynamicUser") && mu_value_bool(value, false) &&
                !timer->import->user) {
         refuse(timer, setting, "is not supported; choose a user with --user");
     } else if (is_key(setting, "Service", "WorkingDirectory")) {

@@ -6,6 +6,7 @@
 
 #include "base/index.h"
 #include "base/vec.h"
+#include "doc/doc_child.h"
 
 /* Which element of a section has an id. */
 struct owners {
@@ -19,16 +20,6 @@ static const char *const sections[] = {
     "fencing-topology", "acls",         "tags",      "alerts",
     "op_defaults",      "rsc_defaults", NULL,
 };
-
-static struct mu_doc_element *
-get_section(struct mu_doc_element *configuration, struct mu_doc *doc,
-            const char *name)
-{
-    struct mu_doc_element *found =
-        mu_doc_edit(doc, mu_doc_first_named(configuration, name));
-
-    return found ? found : mu_doc_add(configuration, name);
-}
 
 /* Notes the ids in and below 'top': it stands for them from now on. */
 static void
@@ -106,8 +97,7 @@ static void
 update_section(struct mu_doc *doc, struct mu_doc_element *configuration,
                const struct mu_doc_element *source)
 {
-    struct mu_doc_element *section =
-        get_section(configuration, doc, mu_doc_name(source));
+    struct mu_doc_element *section = mu_doc_ensure_child(configuration, mu_doc_name(source), NULL);
     struct mu_arena arena;
     struct owners owners = {.arena = &arena};
     const struct mu_doc_element *one;

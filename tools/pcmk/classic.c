@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "model/cib_update.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -207,12 +208,11 @@ static int32_t
 priority_of(const struct mu_classic *classic, const struct mu_tree_item *item)
 {
     const char *value = meta_of(classic, item->id, "priority");
-    int32_t priority = 0;
 
     if (item->index == MU_CONFIG_NONE) {
         return INT32_MIN;
     }
-    return value && mu_text_parse_score(value, &priority) == 0 ? priority : 0;
+    return mu_value_score(value, 0);
 }
 
 /* An insertion sort: it is stable, and few resources have a priority. */

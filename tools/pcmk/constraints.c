@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/value.h"
 #include "model/names.h"
 #include "model/rule.h"
 #include "tools/common/output.h"
@@ -43,9 +44,8 @@ priority_of(const struct mu_pcmk_look *look, uint32_t index)
         mu_pcmk_look_context(look, index, MU_CONFIG_NONE);
     struct mu_instant next = MU_INSTANT_NEVER;
     const char *text = mu_params_meta(&context, "priority", &next);
-    int32_t priority = 0;
 
-    return text && mu_text_parse_score(text, &priority) == 0 ? priority : 0;
+    return mu_value_score(text, 0);
 }
 
 static bool

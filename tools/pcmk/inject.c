@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "doc/doc_child.h"
 #include "model/cib_update.h"
 #include "model/config.h"
 #include "model/names.h"
@@ -34,19 +35,6 @@ set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *element,
     }
 }
 
-/* Returns the child 'name' with that id, which is added if it is missing. */
-static struct mu_doc_element *
-child_get(struct mu_doc_element *parent, const char *name, const char *id)
-{
-    struct mu_doc_element *child = mu_doc_first_with(parent, name, "id", id);
-
-    if (!child) {
-        child = mu_doc_add(parent, name);
-        mu_doc_set(child, "id", id);
-    }
-    return child;
-}
-
 /* Returns the first child 'name'. A missing one is added, with 'id' unless that
  * is null. */
 static struct mu_doc_element *
@@ -54,9 +42,7 @@ part_get(struct mu_doc_element *parent, const char *name, const char *id)
 {
     struct mu_doc_element *part = mu_doc_first_named(parent, name);
 
-    return part ? part
-           : id ? child_get(parent, name, id)
-                : mu_doc_add(parent, name);
+    return part ? part : id ? mu_doc_ensure_child(parent, name, id) : mu_doc_add(parent, name);
 }
 
 /* Advances the version as one update of the CIB does, if anything changed. */
@@ -130,9 +116,9 @@ mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation,
         pair = mu_doc_walk(pair, options);
     }
     if (!pair) {
-        pair = child_get(
-            child_get(options, "cluster_property_set", "cib-bootstrap-options"),
-            "nvpair", "cib-bootstrap-options-have-watchdog");
+        pair = mu_doc_ensure_child(
+            mu_doc_ensure_child(options, "cluster_property_set", "cib-bootstrap-options"), "nvpair",
+            "cib-bootstrap-options-have-watchdog");
     }
     set(simulation, pair,
         MU_CLASSIC_PAIRS("name", "have-watchdog", "value", value));
@@ -146,7 +132,7 @@ mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ticket,
     struct mu_doc_element *tickets = part_get(
         part_get(root_of(simulation), "status", NULL), "tickets", NULL);
 
-    set(simulation, child_get(tickets, "ticket_state", ticket),
+    set(simulation, mu_doc_ensure_child(tickets, "ticket_state", ticket),
         MU_CLASSIC_PAIRS(name, value ? "true" : "false"));
     commit(simulation, false);
 }
@@ -197,7 +183,7 @@ state_get(struct mu_pcmk_simulation *simulation, const char *name)
         return state;
     }
     if (!node && is_implied(simulation, name)) {
-        state = state ? state : child_get(status, "node_state", name);
+        state = state ? state : mu_doc_ensure_child(status, "node_state", name);
         set(simulation, state, MU_CLASSIC_PAIRS("uname", name, "remote_node", "true"));
         commit(simulation, false);
         return state;
@@ -208,7 +194,7 @@ state_get(struct mu_pcmk_simulation *simulation, const char *name)
         commit(simulation, true);
     }
     if (!state && node) {
-        state = child_get(status, "node_state", mu_doc_get(node, "id"));
+        state = mu_doc_ensure_child(status, "node_state", mu_doc_get(node, "id"));
         set(simulation, state,
             MU_CLASSIC_PAIRS("uname", mu_doc_get(node, "uname")));
         commit(simulation, false);
@@ -285,7 +271,7 @@ attribute_set(struct mu_pcmk_simulation *simulation,
     for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
         *at = '.';
     }
-    pair = child_get(block, "nvpair", id);
+    pair = mu_doc_ensure_child(block, "nvpair", id);
     mu_doc_set(pair, "name", name);
     if (!mu_doc_get(pair, "value")) {
         mu_doc_set(pair, "value", "0");
@@ -296,13 +282,9 @@ attribute_set(struct mu_pcmk_simulation *simulation,
 static const char *
 meta_of(const struct mu_pcmk_operation *operation, const char *name)
 {
-    for (uint32_t i = 0; operation->action && i < operation->action->meta_count;
-         i++) {
-        if (strcmp(operation->action->meta[i].name, name) == 0) {
-            return operation->action->meta[i].value;
-        }
-    }
-    return NULL;
+    return operation->action
+               ? mu_pair_find(operation->action->meta, operation->action->meta_count, name)
+               : NULL;
 }
 
 static int64_t
@@ -332,28 +314,22 @@ entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
     bool is_migration = strncmp(operation->task, "migrate_", 8) == 0;
 
     set(simulation,
-        child_get(history, "lrm_rsc_op",
-                  mu_text_make(arena, "%s_%s", operation->resource, suffix)),
+        mu_doc_ensure_child(history, "lrm_rsc_op",
+                            mu_text_make(arena, "%s_%s", operation->resource, suffix)),
         MU_CLASSIC_PAIRS(
             "operation_key",
-            mu_text_make(arena, "%s_%s_%" PRId64, operation->resource,
-                         operation->task, operation->interval_ms),
-            "operation", operation->task, "crm-debug-origin", "crm_simulate",
-            "crm_feature_set", MU_CIB_UPDATE_FEATURE_SET, "transition-key", key,
-            "transition-magic",
-            mu_text_make(arena, "0:%" PRId32 ";%s", operation->rc, key),
-            "exit-reason",
-            operation->rc != operation->expected_rc && !is_migration
-                ? operation->reason
-                : "",
+            mu_text_make(arena, "%s_%s_%" PRId64, operation->resource, operation->task,
+                         operation->interval_ms),
+            "operation", operation->task, "crm-debug-origin", "crm_simulate", "crm_feature_set",
+            MU_CIB_UPDATE_FEATURE_SET, "transition-key", key, "transition-magic",
+            mu_text_make(arena, "0:%" PRId32 ";%s", operation->rc, key), "exit-reason",
+            operation->rc != operation->expected_rc && !is_migration ? operation->reason : "",
             "call-id", number_text(simulation, call_id), "rc-code",
-            number_text(simulation, operation->rc), "op-status", "0",
-            "interval", number_text(simulation, operation->interval_ms),
-            "last-rc-change", number_text(simulation, simulation->now_s),
-            "exec-time", "0", "queue-time", "0", "migrate_source",
-            is_migration ? meta_of(operation, "migrate_source") : NULL,
-            "migrate_target",
-            is_migration ? meta_of(operation, "migrate_target") : NULL,
+            number_text(simulation, operation->rc), "op-status", "0", "interval",
+            number_text(simulation, operation->interval_ms), "last-rc-change",
+            number_text(simulation, simulation->now_s), "exec-time", "0", "queue-time", "0",
+            "migrate_source", is_migration ? meta_of(operation, "migrate_source") : NULL,
+            "migrate_target", is_migration ? meta_of(operation, "migrate_target") : NULL,
             "op-digest", operation->digest));
 }
 
@@ -404,8 +380,8 @@ history_get(struct mu_doc_element *state,
         !mu_doc_first_with(histories, "lrm_resource", "id",
                            operation->resource);
 
-    return child_get(histories, "lrm_resource",
-                     is_numbered ? instance : operation->resource);
+    return mu_doc_ensure_child(histories, "lrm_resource",
+                               is_numbered ? instance : operation->resource);
 }
 
 bool

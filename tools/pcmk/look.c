@@ -9,12 +9,7 @@
 const char *
 mu_pcmk_pairs_get(const struct mu_pcmk_pairs *pairs, const char *name)
 {
-    for (size_t i = 0; i < pairs->all.count; i++) {
-        if (strcmp(pairs->all.items[i].name, name) == 0) {
-            return pairs->all.items[i].value;
-        }
-    }
-    return NULL;
+    return mu_pair_find(pairs->all.items, (uint32_t)pairs->all.count, name);
 }
 
 void

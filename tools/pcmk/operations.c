@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/value.h"
 #include "model/names.h"
 #include "model/peer_words.h"
 #include "tools/common/output.h"
@@ -23,15 +24,6 @@ struct history {
     const char *resource;
     MU_VEC(struct entry) entries;
 };
-
-static int64_t
-number_of(const struct mu_doc_element *op, const char *name, int64_t instead)
-{
-    const char *text = mu_doc_get(op, name);
-    int64_t number;
-
-    return text && mu_text_parse_int64(text, &number) == 0 ? number : instead;
-}
 
 static const char *
 text_of(const struct mu_doc_element *op, const char *name)
@@ -65,7 +57,7 @@ activity_begin(const struct history *history)
         const struct mu_doc_element *op = history->entries.items[i].op;
         const char *task = text_of(op, "operation");
 
-        if (strcmp(task, "stop") == 0 && number_of(op, "op-status", -1) == 0) {
+        if (strcmp(task, "stop") == 0 && mu_value_number(mu_doc_get(op, "op-status"), -1) == 0) {
             stop = i;
         } else if (mu_names_is_among(task, "start migrate_from")) {
             start = i;
@@ -122,10 +114,8 @@ entry_text(const struct mu_pcmk_look *look, const struct history *history,
     const struct mu_doc_element *op = entry->op;
     const char *const words[] = {
         text_of(op, mu_doc_get(op, "operation_key") ? "operation_key" : "id"),
-        mu_peer_words_status((enum mu_op_status)number_of(op, "op-status", -2)),
-        entry->time_s < 0
-            ? NULL
-            : mu_classic_words_time(look->arena, entry->time_s * 1000)};
+        mu_peer_words_status((enum mu_op_status)mu_value_number(mu_doc_get(op, "op-status"), -2)),
+        entry->time_s < 0 ? NULL : mu_classic_words_time(look->arena, entry->time_s * 1000)};
     struct mu_text_buffer text;
 
     if (look->is_xml) {
@@ -162,11 +152,11 @@ history_add(const struct mu_pcmk_look *look, const char *node,
         return;
     }
     for (size_t i = 0; op; op = mu_doc_next_named(op, "lrm_rsc_op")) {
-        int64_t call = number_of(op, "call-id", -1);
+        int64_t call = mu_value_number(mu_doc_get(op, "call-id"), -1);
 
         *mu_vec_add(look->arena, &history.entries) =
             (struct entry){op, call < 0 ? INT64_MAX : call,
-                           number_of(op, "last-rc-change", -1), i++};
+                           mu_value_number(mu_doc_get(op, "last-rc-change"), -1), i++};
     }
     qsort(history.entries.items, history.entries.count, sizeof(struct entry),
           entry_cmp);

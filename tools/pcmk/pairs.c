@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "doc/doc_child.h"
 #include "model/option.h"
 
 static const struct {
@@ -223,21 +224,6 @@ mu_pcmk_pairs_set_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena)
                         pairs->is_utilization ? "-utilization" : "");
 }
 
-/* Returns the child with this name and 'id' (null: any), added if missing. */
-static struct mu_doc_element *
-child_get(struct mu_doc_element *parent, const char *name, const char *id)
-{
-    struct mu_doc_element *child =
-        id ? mu_doc_first_with(parent, name, "id", id)
-           : mu_doc_first_named(parent, name);
-
-    child = child ? child : mu_doc_add(parent, name);
-    if (id) {
-        mu_doc_set(child, "id", id);
-    }
-    return child;
-}
-
 /* Returns the element that holds the sets, or null. */
 static struct mu_doc_element *
 holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
@@ -247,13 +233,12 @@ holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
         mu_doc_edit(doc, section_parent(pairs, doc));
 
     if (pairs->section == MU_PCMK_SECTION_STATUS) {
-        return owner ? child_get(owner, "transient_attributes", pairs->node_id)
-                     : NULL;
+        return owner ? mu_doc_ensure_child(owner, "transient_attributes", pairs->node_id) : NULL;
     }
     if (owner || !parent || (is_of_node(pairs) && !pairs->is_remote)) {
         return owner;
     }
-    owner = child_get(parent, sections[pairs->section].name, NULL);
+    owner = mu_doc_ensure_child(parent, sections[pairs->section].name, NULL);
     if (is_of_node(pairs)) {
         owner = mu_doc_add(owner, "node");
         mu_doc_set(owner, "type", "remote");
@@ -279,8 +264,8 @@ mu_pcmk_pairs_add(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc,
     for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
         *at = '.';
     }
-    pair = child_get(child_get(holder, set_name(pairs), set_id), "nvpair",
-                     pairs->id ? pairs->id : id);
+    pair = mu_doc_ensure_child(mu_doc_ensure_child(holder, set_name(pairs), set_id), "nvpair",
+                               pairs->id ? pairs->id : id);
     mu_doc_set(pair, "name", name);
     return pair;
 }

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "doc/doc_child.h"
 #include "model/cib_update.h"
 #include "tools/pcmk/resource_change.h"
 #include "tools/pcmk/result.h"
@@ -158,18 +159,6 @@ targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     return targets;
 }
 
-static struct mu_doc_element *
-child_make(struct mu_doc_element *parent, const char *tag, const char *id)
-{
-    struct mu_doc_element *child = mu_doc_first_with(parent, tag, "id", id);
-
-    if (!child) {
-        child = mu_doc_add(parent, tag);
-        mu_doc_set(child, "id", id);
-    }
-    return child;
-}
-
 static int
 pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
          const struct selector *selector)
@@ -188,11 +177,10 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     if (!pair) {
         set_id = set_id ? set_id
                         : mu_text_make(arena, "%s-%s", id, selector->set_tag);
-        pair =
-            child_make(child_make(owner, selector->set_tag, set_id), "nvpair",
-                       selector->pair_id ? selector->pair_id
-                                         : mu_text_make(arena, "%s-%s", set_id,
-                                                        call->argument));
+        pair = mu_doc_ensure_child(mu_doc_ensure_child(owner, selector->set_tag, set_id), "nvpair",
+                                   selector->pair_id
+                                       ? selector->pair_id
+                                       : mu_text_make(arena, "%s-%s", set_id, call->argument));
         mu_doc_set(pair, "name", call->argument);
     }
     mu_cib_update_set(pair, "value", call->value);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/simulate.h"
@@ -137,28 +138,19 @@ assignment_write(const struct scores *scores, const struct mu_plan_score *one)
                   &amounts);
 }
 
-static int64_t
-number_of(const char *text)
-{
-    int32_t number;
-
-    return text && mu_text_parse_score(text, &number) == 0 ? number : 0;
-}
-
 /* Returns what is left of 'capacity' after the assignments to a node. */
 static const char *
 rest_of(const struct scores *scores, uint32_t node,
         const struct mu_pair *capacity)
 {
-    int64_t rest = number_of(capacity->value);
+    int64_t rest = mu_value_score(capacity->value, 0);
 
     for (uint32_t i = 0; i < scores->plan->scores_count; i++) {
         const struct mu_plan_score *one = &scores->plan->scores[i];
 
         if (one->kind == MU_SCORE_ASSIGNED && one->node == node &&
             needs_of(scores, one)) {
-            rest -= number_of(
-                amount_of(scores, needs_of(scores, one), capacity->name));
+            rest -= mu_value_score(amount_of(scores, needs_of(scores, one), capacity->name), 0);
         }
     }
     return mu_text_make(scores->arena, "%lld", (long long)rest);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "tools/common/cib_file.h"
 #include "tools/common/output.h"
 #include "tools/common/request.h"
@@ -56,14 +57,6 @@ const struct option mu_pcmk_ticket_options[] = {
     MU_PCMK_COMMON_OPTIONS,
     {NULL, 0, NULL, 0},
 };
-
-static bool
-is_true(const char *value)
-{
-    bool is_on = false;
-
-    return value && mu_text_parse_bool(value, &is_on) == 0 && is_on;
-}
 
 static void
 option_take(struct call *call, int option)
@@ -195,10 +188,10 @@ ticket_print(struct call *call, const char *id)
         mu_output_line(id);
         return;
     }
-    mu_output_format(
-        "%s\t%s %-9s", id,
-        is_true(mu_pcmk_pairs_get(&pairs, "granted")) ? "granted" : "revoked",
-        is_true(mu_pcmk_pairs_get(&pairs, "standby")) ? "[standby]" : "");
+    mu_output_format("%s\t%s %-9s", id,
+                     mu_value_bool(mu_pcmk_pairs_get(&pairs, "granted"), false) ? "granted"
+                                                                                : "revoked",
+                     mu_value_bool(mu_pcmk_pairs_get(&pairs, "standby"), false) ? "[standby]" : "");
     for (size_t i = 0; i < pairs.all.count && call->what == 'L'; i++) {
         attribute_print(call, i == 0 ? " (" : ", ", pairs.all.items[i]);
     }
@@ -346,7 +339,7 @@ state_delete(struct call *call)
         /* An earlier cleanup might have failed before it was stored. */
         return call->tool->file ? MU_PCMK_OK : commit(call, "forget", "clean up");
     }
-    if (!call->is_forced && is_true(mu_doc_get(state, "granted"))) {
+    if (!call->is_forced && mu_value_bool(mu_doc_get(state, "granted"), false)) {
         force_ask(call, false);
         return MU_PCMK_NO_RIGHT;
     }
@@ -364,9 +357,9 @@ request_add(struct mu_text_buffer *request, const char *name, const char *value)
 {
     mu_text_buffer_add(request, "%s", request->length > 0 ? "\n" : "");
     if (strcmp(name, "granted") == 0) {
-        mu_text_buffer_add(request, is_true(value) ? "grant" : "revoke");
+        mu_text_buffer_add(request, mu_value_bool(value, false) ? "grant" : "revoke");
     } else if (strcmp(name, "standby") == 0) {
-        mu_text_buffer_add(request, is_true(value) ? "standby" : "activate");
+        mu_text_buffer_add(request, mu_value_bool(value, false) ? "standby" : "activate");
     } else if (value) {
         mu_text_buffer_add(request, "%s=%s", name, value);
     } else {
@@ -380,7 +373,7 @@ state_change(struct call *call)
     struct mu_arena *arena = &call->tool->arena;
     struct mu_doc_element *state = state_find(call, call->ticket);
     struct mu_text_buffer request;
-    bool was_granted = state && is_true(mu_doc_get(state, "granted"));
+    bool was_granted = state && mu_value_bool(mu_doc_get(state, "granted"), false);
 
     if (!state && call->set.all.count == 0) {
         return MU_PCMK_OK;
@@ -402,7 +395,7 @@ state_change(struct call *call)
         request_add(&request, pair->name, pair->value);
         mu_doc_set(state, pair->name, pair->value);
         if (strcmp(pair->name, "granted") == 0 && !was_granted &&
-            is_true(pair->value)) {
+            mu_value_bool(pair->value, false)) {
             mu_doc_set(state, "last-granted",
                        mu_text_make(arena, "%lld",
                                     (long long)(mu_tool_now_ms() / 1000)));
@@ -466,7 +459,7 @@ call_check(struct call *call)
     }
     if (!call->is_forced &&
         (granted || mu_pcmk_pairs_get(&call->deleted, "granted"))) {
-        force_ask(call, is_true(granted));
+        force_ask(call, mu_value_bool(granted, false));
         return mu_pcmk_result_error(tool, MU_PCMK_NO_RIGHT,
                                     "Ticket modification not allowed");
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "model/cib_request.h"
 #include "model/names.h"
 #include "model/option.h"
@@ -69,25 +70,9 @@ property(const struct check *check, const char *name)
 }
 
 static bool
-is_true(const char *text, bool fallback)
-{
-    bool value = false;
-
-    return text && mu_text_parse_bool(text, &value) == 0 ? value : fallback;
-}
-
-static bool
 is_word(const char *text, const char *word)
 {
     return text && mu_text_casecmp(text, word) == 0;
-}
-
-static int64_t
-duration_of(const char *text)
-{
-    int64_t ms = 0;
-
-    return text && mu_text_parse_duration(text, &ms) == 0 ? ms : 0;
 }
 
 static void
@@ -109,15 +94,15 @@ properties_check(struct check *check)
                   name, value);
         }
     }
-    check->is_fencing = is_true(property(check, "stonith-enabled"), true);
-    check->has_device = is_true(property(check, "have-watchdog"), false) ||
-                        is_true(property(check, "self-fencing"), false);
+    check->is_fencing = mu_value_bool(property(check, "stonith-enabled"), true);
+    check->has_device = mu_value_bool(property(check, "have-watchdog"), false) ||
+                        mu_value_bool(property(check, "self-fencing"), false);
     if (is_word(property(check, "stonith-action"), "poweroff")) {
         WARNING(check, "unpack_config",
                 "Support for stonith-action of 'poweroff' is " DEPRECATED
                 " (use 'off' instead)");
     }
-    if (is_true(property(check, "remove-after-stop"), false)) {
+    if (mu_value_bool(property(check, "remove-after-stop"), false)) {
         WARNING(check, "unpack_config",
                 "Support for the remove-after-stop cluster property "
                 "is " DEPRECATED);
@@ -146,8 +131,7 @@ is_promotable(const struct mu_doc_element *resource)
 {
     for (; resource; resource = mu_doc_parent(resource)) {
         if (mu_doc_is(resource, "master") || mu_doc_is(resource, "bundle") ||
-            is_true(value_of(resource, "meta_attributes", "promotable"),
-                    false)) {
+            mu_value_bool(value_of(resource, "meta_attributes", "promotable"), false)) {
             return true;
         }
     }
@@ -223,7 +207,7 @@ constraint_check(struct check *check, const struct mu_doc_element *constraint,
                 " (use 'kind' instead)");
     }
     if (is_word(mu_doc_get(constraint, "kind"), "Serialize") &&
-        is_true(mu_doc_get(constraint, "symmetrical"), false)) {
+        mu_value_bool(mu_doc_get(constraint, "symmetrical"), false)) {
         WARNING(check, "get_ordering_symmetry",
                 "Ignoring symmetrical for '%s' because not valid with kind of "
                 "'Serialize'",
@@ -243,7 +227,7 @@ static void
 op_check(struct check *check, const struct mu_doc_element *op, const char *id)
 {
     const char *name = mu_doc_get(op, "name");
-    int64_t interval = duration_of(mu_doc_get(op, "interval"));
+    int64_t interval = mu_value_duration_ms(mu_doc_get(op, "interval"), 0);
 
     if (!name || interval == 0) {
         return;
@@ -251,7 +235,7 @@ op_check(struct check *check, const struct mu_doc_element *op, const char *id)
     for (const struct mu_doc_element *one = mu_doc_first(mu_doc_parent(op));
          one != op; one = mu_doc_next(one)) {
         if (is_word(mu_doc_get(one, "name"), name) && mu_doc_get(one, "id") &&
-            duration_of(mu_doc_get(one, "interval")) == interval) {
+            mu_value_duration_ms(mu_doc_get(one, "interval"), 0) == interval) {
             ERROR(check, "is_op_dup",
                   "Operation %s is duplicate of %s (do not use same name and "
                   "interval "
