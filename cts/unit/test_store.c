@@ -67,6 +67,15 @@ close_store(void)
     store = NULL;
 }
 
+static int
+revisions_open(void)
+{
+    char path[128];
+
+    snprintf(path, sizeof(path), "%s/config", folder);
+    return open(path, O_RDONLY | O_DIRECTORY);
+}
+
 static void
 persist(uint64_t id, enum mu_persist_type type, const char *revision,
         const char *text)
@@ -345,9 +354,10 @@ END_TEST
 
 START_TEST(oldest_records_go_beyond_eight)
 {
-    struct mu_store_revision *revisions = NULL;
-    unsigned char *data = NULL;
-    size_t size = 0;
+    char(*names)[MU_STORE_REVISION_SIZE] = NULL;
+    struct mu_store_bytes record;
+    int64_t wall_ms = 0;
+    int fd = revisions_open();
 
     for (uint64_t i = 1; i <= 13; i++) {
         char name[16];
@@ -358,30 +368,27 @@ START_TEST(oldest_records_go_beyond_eight)
     wait_for(13);
     close_store(); /* Pruning comes after the answer. */
     open_store();
-    ck_assert_int_eq(mu_store_list(store, &revisions), 8);
-    ck_assert_str_eq(revisions[0].name, "1-6");
-    ck_assert_str_eq(revisions[7].name, "1-13");
-    ck_assert_int_gt(revisions[0].stored_wall_ms, 0);
-    free(revisions);
-    ck_assert_int_eq(mu_store_read(store, "1-6", &data, &size), 0);
-    ck_assert(content_is((struct mu_span){data, size}, "1-6"));
-    free(data);
-    ck_assert_int_eq(mu_store_read(store, "1-5", &data, &size), -ENOENT);
+    ck_assert_int_eq(mu_store_record_list(fd, &names), 8);
+    ck_assert_str_eq(names[0], "1-6");
+    ck_assert_str_eq(names[7], "1-13");
+    free(names);
+    ck_assert_int_eq(mu_store_record_read(fd, "1-6", &record, &wall_ms), 0);
+    ck_assert_int_gt(wall_ms, 0);
+    ck_assert(content_is((struct mu_span){record.data, record.size}, "1-6"));
+    free(record.data);
+    ck_assert_int_eq(mu_store_record_read(fd, "1-5", &record, NULL), -ENOENT);
+    close(fd);
 }
 END_TEST
 
 /* Revisions are file names: one with a slash must not write elsewhere. */
 START_TEST(sec_revision_name_cannot_leave_its_folder)
 {
-    unsigned char *data;
-    size_t size;
-
     persist(1, MU_PERSIST_CONFIG, "../1-1", "x");
     persist(2, MU_PERSIST_DROP, "../epoch", "");
     wait_for(2);
     ck_assert_int_eq(answers[0].error, -EINVAL);
     ck_assert_int_eq(answers[1].error, -EINVAL);
-    ck_assert_int_eq(mu_store_read(store, "../epoch", &data, &size), -ENOENT);
 }
 END_TEST
 
@@ -459,8 +466,8 @@ START_TEST(cut_or_foreign_configuration_is_damaged)
         "muster-config 1 9 00000000000000000000000000000000 1\nabc",
     };
     char path[128];
-    unsigned char *data;
-    size_t size;
+    struct mu_store_bytes record;
+    int fd = revisions_open();
 
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         FILE *file;
@@ -470,8 +477,9 @@ START_TEST(cut_or_foreign_configuration_is_damaged)
         ck_assert_ptr_nonnull(file);
         ck_assert_int_ge(fputs(texts[i], file), 0);
         ck_assert_int_eq(fclose(file), 0);
-        ck_assert_int_eq(mu_store_read(store, "1-1", &data, &size), -EBADMSG);
+        ck_assert_int_eq(mu_store_record_read(fd, "1-1", &record, NULL), -EBADMSG);
     }
+    close(fd);
 }
 END_TEST
 

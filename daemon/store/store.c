@@ -631,56 +631,6 @@ mu_store_persist(struct mu_store *store, const struct mu_effect_persist *effect)
     mu_worker_add(store->worker, &job->work);
 }
 
-int
-mu_store_read(struct mu_store *store, const char *revision,
-              unsigned char **ret_data, size_t *ret_size)
-{
-    struct mu_store_bytes record;
-    int rc;
-
-    if (!mu_store_revision_is_valid(revision)) {
-        return -ENOENT;
-    }
-    rc = mu_store_record_read(store->config_fd, revision, &record, NULL);
-    if (rc == 0) {
-        *ret_data = record.data;
-        *ret_size = record.size;
-    }
-    return rc;
-}
-
-int
-mu_store_list(struct mu_store *store, struct mu_store_revision **ret_revisions)
-{
-    char(*names)[MU_STORE_REVISION_SIZE] = NULL;
-    struct mu_store_revision *revisions = NULL;
-    int listed = mu_store_record_list(store->config_fd, &names);
-    int count = 0;
-
-    if (listed > 0) {
-        revisions = calloc((size_t)listed, sizeof(*revisions));
-        listed = revisions ? listed : -ENOMEM;
-    }
-    for (int i = 0; i < listed; i++) {
-        struct stat status;
-
-        /* One that goes away meanwhile was the oldest. */
-        if (fstatat(store->config_fd, names[i], &status, 0) == 0) {
-            memcpy(revisions[count].name, names[i], sizeof(*names));
-            revisions[count].size = (size_t)status.st_size;
-            revisions[count].stored_wall_ms =
-                status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1000000;
-            count++;
-        }
-    }
-    free(names);
-    if (listed < 0) {
-        return listed;
-    }
-    *ret_revisions = revisions;
-    return count;
-}
-
 void
 mu_store_close(struct mu_store *store)
 {

@@ -66,23 +66,6 @@ MU_NODISCARD int mu_store_load(struct mu_store *store,
 void mu_store_persist(struct mu_store *store,
                       const struct mu_effect_persist *effect);
 
-/* Reads the record of one revision into memory from malloc(). Blocks for the
- * time of reading one file. 0, -ENOENT, -EBADMSG (damaged) or another. */
-MU_NODISCARD int mu_store_read(struct mu_store *store, const char *revision,
-                               unsigned char **ret_data, size_t *ret_size);
-
-/* One stored revision. */
-struct mu_store_revision {
-    char name[64];
-    int64_t stored_wall_ms; /* When it was written. */
-    size_t size;
-};
-
-/* Lists the revisions on disk, oldest first, into memory from malloc().
- * Returns how many, or negative errno. */
-MU_NODISCARD int mu_store_list(struct mu_store *store,
-                               struct mu_store_revision **ret_revisions);
-
 /* Finishes what was asked for and closes. Answers that the loop has not
  * delivered yet are dropped. */
 void mu_store_close(struct mu_store *store);
