@@ -55,8 +55,7 @@ All resources remain available if
 
 Limits of self-fencing
   witness 192.0.2.9: grants no lease to n1, n2: no answer
-    check the network, the firewall, and the output of "systemctl status
-      muster-witness" on the witness
+    remedy: check the network, the firewall, and the output of "systemctl status muster-witness" on the witness
 
 2 more scenarios without new findings; use -v to show them
 -->

@@ -85,7 +85,7 @@ main(int argc, char **argv)
     struct mu_arena arena;
     struct mu_arena plan_arena;
     struct mu_snapshot *snapshot;
-    struct mu_errbuf err = {{0}, 0, 0};
+    struct mu_errbuf err = {0};
     struct mu_span xml;
     uint32_t count = 0;
     size_t bytes = 0;

@@ -80,7 +80,7 @@ run(const char *path)
     struct mu_arena scratch;
     struct mu_snapshot *snapshot;
     struct mu_text_buffer text;
-    struct mu_errbuf err = {{0}, 0, 0};
+    struct mu_errbuf err = {0};
     struct mu_doc *doc;
     double since;
 

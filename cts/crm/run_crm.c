@@ -366,26 +366,24 @@ providers_list(void *context, const char *type, const char **names,
 static void
 report_print(const struct mu_report *report, const char *text)
 {
-    static const char *const severities[] = {"info", "warning", "error"};
-    static const char *const reasons[] = {"",      "syntax", "name", "missing",
-                                          "value", "agent",  "used"};
+    static const char *const severities[] = {"error", "warning", "info"};
 
     for (size_t i = 0; i < report->count; i++) {
-        const struct mu_report_message *message = &report->items[i];
+        const struct mu_diagnostic *message = &report->items[i];
         const char *line = text;
 
         fprintf(stderr, "%s", severities[message->severity]);
-        if (message->reason != MU_REPORT_REASON_NONE) {
-            fprintf(stderr, " (%s)", reasons[message->reason]);
+        if (message->severity == MU_SEVERITY_ERROR) {
+            fprintf(stderr, " (%s)", mu_diagnostic_code_name(message->code));
         }
         if (message->line == 0) {
-            fprintf(stderr, ": %s", message->text);
+            fprintf(stderr, ": %s", message->message);
         } else {
             fprintf(stderr, ": %u:%u: %s", message->line, message->column,
-                    message->text);
+                    message->message);
         }
-        if (message->nearest) {
-            fprintf(stderr, "; did you mean \"%s\"?", message->nearest);
+        if (message->remedies.suggestion) {
+            fprintf(stderr, "; did you mean \"%s\"?", message->remedies.suggestion);
         }
         fprintf(stderr, "\n");
         for (unsigned j = 1; j < message->line && line; j++) {

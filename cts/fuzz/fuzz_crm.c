@@ -88,7 +88,7 @@ result_check(struct mu_doc *cib, struct mu_arena *arena)
         cib, (struct mu_span){(const unsigned char *)text.data, text.length},
         &push, &report);
     if (r < 0 || strcmp(before, canonical(cib, arena)) != 0) {
-        mu_panic(report.count > 0 ? report.items[report.count - 1].text
+        mu_panic(report.count > 0 ? report.items[report.count - 1].message
                                   : text.data,
                  0, "text does not load to what it was printed from");
     }

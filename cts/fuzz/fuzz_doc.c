@@ -83,7 +83,7 @@ cib_try(struct mu_span xml, enum mu_config_strictness strictness)
     struct mu_arena arena;
     struct mu_text_buffer texts[2];
     struct mu_snapshot *snapshot = NULL;
-    struct mu_errbuf err = {{0}, 0, 0};
+    struct mu_errbuf err = {0};
     int r;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);

@@ -93,7 +93,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct mu_span xml = {data, size};
     struct mu_arena arena;
     struct mu_snapshot *snapshot = NULL;
-    struct mu_errbuf err = {{0}, 0, 0};
+    struct mu_errbuf err = {0};
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (mu_cib_status_read_cib(&arena, xml, 0, MU_CONFIG_LENIENT, &snapshot,

@@ -128,7 +128,7 @@ world_edit(struct world *world, const char *text)
     mu_report_init(&report, &world->arena);
     ck_assert_msg(mu_crm_apply(world->cib, span_of(text), &(struct mu_crm_options){0}, &report) ==
                       0,
-                  "%s", report.items[0].text);
+                  "%s", report.items[0].message);
     config_read(world);
 }
 

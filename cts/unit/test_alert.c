@@ -346,12 +346,13 @@ END_TEST
 
 START_TEST(a_hazard_is_reported_once_while_it_lasts)
 {
-    const struct mu_alert_hazard disk = {"state disk n2", "n2 cannot write its state", false};
+    const struct mu_diagnostic disk = {
+        .code = MU_CODE_NODE, .object = "state disk n2", .message = "n2 cannot write its state"};
     const struct mu_alert_stand bad = {.hazards = &disk, .hazards_count = 1};
 
     (void)look();
     ck_assert_uint_eq(stand(&bad), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), disk.text);
+    ck_assert_str_eq(told(0, "CRM_alert_desc"), disk.message);
     ck_assert_uint_eq(stand(&bad), 0);
     ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
     ck_assert_uint_eq(stand(&bad), 2);
@@ -604,7 +605,8 @@ END_TEST
 
 START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
 {
-    struct mu_alert_hazard witness = {"witness", "it is starting", true};
+    struct mu_diagnostic witness = {
+        .code = MU_CODE_SELF_FENCING, .object = "witness", .message = "it is starting"};
     const struct mu_alert_stand bad = {.hazards = &witness, .hazards_count = 1};
 
     incident_setup(OURS, "timeout", "30s");
@@ -614,7 +616,7 @@ START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
         ck_assert_uint_eq(after(1, &idle_stand), 0);
     }
     ck_assert_uint_eq(after(GATHER_MS, &bad), 0);
-    witness.text = "wrong key";
+    witness.message = "wrong key";
     ck_assert_uint_eq(after(GATHER_MS, &bad), 1);
     assert_report("hazard:witness", "begin", "warning");
     ck_assert_str_eq(told(0, "CRM_alert_summary"), "wrong key");

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/diagnostic.h"
 #include "base/limits.h"
 #include "doc/doc.h"
 #include "model/config.h"
@@ -302,7 +303,7 @@ START_TEST(doubts_are_told)
 
     ck_assert_uint_eq(config->warnings_count, 1);
     ck_assert_uint_eq(config->warnings[0].line, doubts[_i].line);
-    ck_assert_str_eq(config->warnings[0].text, doubts[_i].sentence);
+    ck_assert_str_eq(config->warnings[0].message, doubts[_i].sentence);
 }
 END_TEST
 
@@ -318,7 +319,7 @@ START_TEST(what_was_dropped_is_told)
     ck_assert_str_eq(config->orders[0].id, "p");
     ck_assert_uint_eq(config->warnings_count, 1);
     ck_assert_uint_eq(config->warnings[0].line, 1);
-    ck_assert_str_eq(config->warnings[0].text,
+    ck_assert_str_eq(config->warnings[0].message,
                      "order \"o\": resource \"gone\" not found");
 }
 END_TEST
@@ -782,7 +783,7 @@ START_TEST(old_faults_hold_up_no_change)
     ck_assert_int_eq(mu_config_read_change(&arena, doc, NULL, &config, &err), -EBADMSG);
     mu_doc_free(doc);
     ck_assert_uint_eq(former->faults_count, 1);
-    ck_assert_str_eq(former->faults[0].names,
+    ck_assert_str_eq(former->faults[0].context,
                      "primitive \"a\": meta attribute \"migration-threshold\"");
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         text = mu_text_make(&arena, format, rows[i].threshold, rows[i].maximum);

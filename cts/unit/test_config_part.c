@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/diagnostic.h"
 #include "base/prng.h"
 #include "base/text.h"
 #include "doc/doc.h"
@@ -126,7 +127,7 @@ config_tell(const struct mu_config *config)
             config->locations[i].resource, config->locations[i].matches_count);
     }
     for (uint32_t i = 0; i < config->warnings_count; i++) {
-        mu_text_buffer_add(&text, "%s\n", config->warnings[i].text);
+        mu_text_buffer_add(&text, "%s\n", config->warnings[i].message);
     }
     mu_text_buffer_add(&text, "%d\n", config->has_references);
     return text.data;

@@ -340,7 +340,7 @@ END_TEST
 START_TEST(ids_in_use_are_refused)
 {
     ck_assert_int_lt(apply(MU_CRM_TYPED, "primitive mine ocf:x:y"), 0);
-    ck_assert_int_eq(report.items[0].reason, MU_REPORT_REASON_NAME);
+    ck_assert_int_eq(report.items[0].code, MU_CODE_NAME);
     ck_assert_int_lt(
         apply(MU_CRM_TYPED, "primitive b ocf:x:y params $id=a z=1"), 0);
     ck_assert_int_lt(apply(MU_CRM_UPDATE, "group a b"), 0);
@@ -386,8 +386,8 @@ START_TEST(deleting_what_others_use_is_refused)
                                          "primitive d @t"),
                      0);
     ck_assert_int_lt(apply(MU_CRM_TYPED, "delete a"), 0);
-    ck_assert_int_eq(report.items[report.count - 1].reason,
-                     MU_REPORT_REASON_USED);
+    ck_assert_int_eq(report.items[report.count - 1].code,
+                     MU_CODE_USED);
     ck_assert_int_lt(apply(MU_CRM_TYPED, "delete t"), 0);
     ck_assert_int_eq(apply(MU_CRM_TYPED, "delete t d b a"), 0);
 }
@@ -456,7 +456,7 @@ START_TEST(pushing_a_group_needs_what_its_members_refer_to)
                                          "primitive b @t\ngroup g b"),
                      0);
     ck_assert_int_eq(apply(MU_CRM_PUSH, "group g b"), -ENOENT);
-    ck_assert_str_eq(report.items[report.count - 1].text,
+    ck_assert_str_eq(report.items[report.count - 1].message,
                      "object \"b\" refers to resource template \"t\", which would no "
                      "longer exist");
     ck_assert_int_eq(apply(MU_CRM_PUSH, "rsc_template t ocf:x:y\ngroup g b"),
@@ -709,7 +709,7 @@ check_reported(const char *const *expected, size_t expected_count)
         unsigned count = 0;
 
         for (size_t k = 0; k < report.count; k++) {
-            count += strstr(report.items[k].text, expected[i]) ? 1 : 0;
+            count += strstr(report.items[k].message, expected[i]) ? 1 : 0;
         }
         ck_assert_msg(count == 1, "%s: %u times", expected[i], count);
     }
@@ -746,7 +746,7 @@ START_TEST(verify_names_options_without_effect)
     ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);
     check_reported(expected, COUNT(expected));
     for (size_t i = 0; i < report.count; i++) {
-        ck_assert_ptr_null(strstr(report.items[i].text, "of-an-agent"));
+        ck_assert_ptr_null(strstr(report.items[i].message, "of-an-agent"));
     }
 }
 END_TEST
@@ -782,8 +782,8 @@ START_TEST(verify_names_roles_that_never_come)
     ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);
     check_reported(expected, COUNT(expected));
     for (size_t k = 0; k < report.count; k++) {
-        others += strstr(report.items[k].text, "\"good\"") ||
-                  strstr(report.items[k].text, "\"fine\"");
+        others += strstr(report.items[k].message, "\"good\"") ||
+                  strstr(report.items[k].message, "\"fine\"");
     }
     ck_assert_uint_eq(others, 0);
 }
@@ -840,7 +840,7 @@ START_TEST(verify_names_settings_of_agents_that_cost_data)
     ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);
     check_reported(expected, COUNT(expected));
     for (size_t k = 0; k < report.count; k++) {
-        total += strstr(report.items[k].text, "; set it to ") ? 1 : 0;
+        total += strstr(report.items[k].message, "; set it to ") ? 1 : 0;
     }
     ck_assert_uint_eq(total, COUNT(expected));
 }
@@ -872,7 +872,7 @@ START_TEST(verify_names_options_with_two_values)
         0);
     ck_assert_int_eq(mu_verify_config(cib, &options, &report), 0);
     for (size_t k = 0; k < report.count; k++) {
-        total += strstr(report.items[k].text, "sets the same option") ? 1 : 0;
+        total += strstr(report.items[k].message, "sets the same option") ? 1 : 0;
     }
     ck_assert_uint_eq(total, COUNT(expected));
     check_reported(expected, COUNT(expected));

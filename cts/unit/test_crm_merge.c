@@ -136,7 +136,7 @@ START_TEST(changes_go_together_unless_they_touch)
     } else {
         ck_assert_int_eq(r, -EBADMSG);
         ck_assert_uint_eq(report.errors_count, 1);
-        ck_assert_ptr_nonnull(strstr(report.items[0].text, "\"1\""));
+        ck_assert_ptr_nonnull(strstr(report.items[0].message, "\"1\""));
         ck_assert_str_eq(section(current, "resources"), cases[_i].current[0]);
     }
     mu_doc_free(current);

@@ -46,7 +46,7 @@ static const char cib[] =
 static struct mu_arena arena;
 static struct mu_snapshot *snapshot;
 static struct mu_finding_view view;
-static struct mu_findings findings;
+static struct mu_diagnostics findings;
 static struct mu_machine machines[2];
 
 /* Two machines that have nothing to say. */
@@ -84,11 +84,11 @@ told(const char *what, const char *word)
 {
     int count = 0;
 
-    for (size_t i = 0; i < findings.list.count; i++) {
-        const struct mu_finding *one = &findings.list.items[i];
+    for (size_t i = 0; i < findings.count; i++) {
+        const struct mu_diagnostic *one = &findings.items[i];
 
-        ck_assert(*one->remedy);
-        count += strcmp(one->what, what) == 0 && strstr(one->text, word) ? 1 : 0;
+        ck_assert(*mu_diagnostic_get_remedy(one));
+        count += strcmp(one->object, what) == 0 && strstr(one->message, word) ? 1 : 0;
     }
     return count;
 }
@@ -96,7 +96,7 @@ told(const char *what, const char *word)
 static void
 judge(void)
 {
-    findings.list.count = 0;
+    findings.count = 0;
     mu_finding_judge_machines(&view, machines, 2, &findings);
 }
 
@@ -120,7 +120,7 @@ START_TEST(self_fencing_depends_on_the_settings_of_each_machine)
     machines[0].guard = &guards[0];
     machines[1].guard = &guards[1];
     judge();
-    ck_assert_uint_eq(findings.list.count, 0);
+    ck_assert_uint_eq(findings.count, 0);
     ck_assert_int_eq(mu_cib_status_read_cib(
                          &arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, 0,
                          MU_CONFIG_LENIENT, &snapshot, NULL),
@@ -141,7 +141,7 @@ END_TEST
 START_TEST(two_sound_machines_give_no_finding)
 {
     judge();
-    ck_assert_uint_eq(findings.list.count, 0);
+    ck_assert_uint_eq(findings.count, 0);
 }
 END_TEST
 
@@ -229,8 +229,8 @@ START_TEST(a_clock_that_is_off_is_worse_the_more_it_is_off)
     ck_assert_int_eq(told("a", "0.7 s behind"), 1);
     ck_assert_int_eq(told("b", "61.2 s ahead"), 1);
     mu_finding_sort(&findings);
-    ck_assert_str_eq(findings.list.items[0].what, "b");
-    ck_assert_int_eq(findings.list.items[0].risk, MU_RISK_HIGH);
+    ck_assert_str_eq(findings.items[0].object, "b");
+    ck_assert_int_eq(findings.items[0].severity, MU_SEVERITY_ERROR);
 }
 END_TEST
 
@@ -247,7 +247,7 @@ START_TEST(an_address_of_the_cluster_on_the_wrong_machine_is_found)
     machines[0].addresses_count = 1;
     judge();
     ck_assert_int_eq(told("b", "192.0.2.77"), 1);
-    ck_assert_uint_eq(findings.list.count, 1);
+    ck_assert_uint_eq(findings.count, 1);
 }
 END_TEST
 
@@ -264,7 +264,7 @@ START_TEST(links_that_differ_or_are_down_are_found)
     judge();
     ck_assert_int_eq(told("b", "MTU 9000"), 1);
     ck_assert_int_eq(told("b", "link 1 (eth1) is down"), 1);
-    ck_assert_uint_eq(findings.list.count, 2);
+    ck_assert_uint_eq(findings.count, 2);
 }
 END_TEST
 
@@ -277,7 +277,7 @@ START_TEST(a_token_fits_the_choice_and_the_network)
         machines[i].round_trip_us = 200;
     }
     judge();
-    ck_assert_uint_eq(findings.list.count, 0);
+    ck_assert_uint_eq(findings.count, 0);
     machines[0].token_ms = machines[1].token_ms = 3000;
     judge();
     ck_assert_int_eq(told("a", "failover profile \"normal\" requires"), 1);
@@ -285,7 +285,7 @@ START_TEST(a_token_fits_the_choice_and_the_network)
     machines[1].round_trip_us = 30000; /* It is long for a reason. */
     machines[0].round_trip_us = 30000;
     judge();
-    ck_assert_uint_eq(findings.list.count, 0);
+    ck_assert_uint_eq(findings.count, 0);
     machines[0].round_trip_us = 90000;
     judge();
     ck_assert_int_eq(told("a", "a slow node"), 1);
@@ -327,10 +327,10 @@ START_TEST(a_finding_that_nodes_share_is_reported_once)
     machines[1].hostname = "other";
     judge();
     mu_finding_merge(&view, &findings);
-    ck_assert_uint_eq(findings.list.count, 2);
-    ck_assert_uint_eq(findings.list.items[0].nodes.count, 2);
-    ck_assert_str_eq(findings.list.items[0].nodes.items[1], "b");
-    ck_assert_uint_eq(findings.list.items[1].nodes.count, 1);
+    ck_assert_uint_eq(findings.count, 2);
+    ck_assert_uint_eq(findings.items[0].nodes.count, 2);
+    ck_assert_str_eq(findings.items[0].nodes.items[1], "b");
+    ck_assert_uint_eq(findings.items[1].nodes.count, 1);
 }
 END_TEST
 
@@ -341,8 +341,8 @@ START_TEST(a_full_disk_is_a_high_risk)
     machines[1].disks = &disk;
     machines[1].disks_count = 1;
     judge();
-    ck_assert_uint_eq(findings.list.count, 1);
-    ck_assert_int_eq(findings.list.items[0].risk, MU_RISK_HIGH);
+    ck_assert_uint_eq(findings.count, 1);
+    ck_assert_int_eq(findings.items[0].severity, MU_SEVERITY_ERROR);
 }
 END_TEST
 
@@ -356,7 +356,7 @@ START_TEST(two_nodes_without_a_delay_are_warned_of_a_fence_race)
     config.options.priority_fencing_delay_ms = 15000;
     delayed.config = &config;
     view.snapshot = &delayed;
-    findings.list.count = 0;
+    findings.count = 0;
     mu_finding_judge_config(&view, &findings);
     ck_assert_int_eq(told("pcmk_delay_base", "fence race"), 0);
 }
@@ -375,7 +375,7 @@ START_TEST(a_stop_timeout_is_compared_with_the_unit_of_each_node)
     judge();
     ck_assert_int_eq(told("b", "100 s is below the unit's TimeoutStopSec (3600"), 1);
     ck_assert_int_eq(told("b", "300 s is below the unit's TimeoutStopSec (inf"), 1);
-    ck_assert_uint_eq(findings.list.count, 2);
+    ck_assert_uint_eq(findings.count, 2);
 }
 END_TEST
 
@@ -392,7 +392,7 @@ START_TEST(a_missing_program_is_found_unless_the_cluster_mounts_it)
     judge();
     ck_assert_int_eq(told("a", "/srv/ab/run, is missing"), 1);
     ck_assert_int_eq(told("b", "was not checked"), 1);
-    ck_assert_uint_eq(findings.list.count, 2);
+    ck_assert_uint_eq(findings.count, 2);
 }
 END_TEST
 
@@ -404,14 +404,14 @@ START_TEST(a_quorum_device_needs_a_vote_and_ffsplit_an_even_number)
 
     machines[0].quorum = three[0].quorum = &quorum;
     judge();
-    ck_assert_uint_eq(findings.list.count, 0);
+    ck_assert_uint_eq(findings.count, 0);
     mu_finding_judge_machines(&view, three, 3, &findings);
     ck_assert_int_eq(told("a", "odd number of nodes (3)"), 1);
     quorum = (struct mu_machine_quorum){.device = "lms"};
-    findings.list.count = 0;
+    findings.count = 0;
     mu_finding_judge_machines(&view, three, 3, &findings);
     ck_assert_int_eq(told("a", "casts no vote"), 1);
-    ck_assert_uint_eq(findings.list.count, 1);
+    ck_assert_uint_eq(findings.count, 1);
 }
 END_TEST
 
@@ -441,9 +441,9 @@ START_TEST(only_a_delay_that_differs_prevents_a_fence_race)
     view = mu_finding_look(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
     mu_finding_judge_config(&view, &findings);
     ck_assert_int_eq(told("pcmk_delay_base", "fence race"), cases[_i].remedy ? 1 : 0);
-    for (size_t i = 0; i < findings.list.count; i++) {
-        if (strcmp(findings.list.items[i].what, "pcmk_delay_base") == 0) {
-            ck_assert_ptr_nonnull(strstr(findings.list.items[i].remedy, cases[_i].remedy));
+    for (size_t i = 0; i < findings.count; i++) {
+        if (strcmp(findings.items[i].object, "pcmk_delay_base") == 0) {
+            ck_assert_ptr_nonnull(strstr(findings.items[i].remedies.advice, cases[_i].remedy));
         }
     }
 }
@@ -483,7 +483,7 @@ START_TEST(a_fence_device_is_not_blamed_for_what_delays_its_start)
     ck_assert_int_eq(told("f", "its start is pending"), 1);
     ck_assert_int_eq(told("quorum", ""), 0);
 
-    findings.list.count = 0;
+    findings.count = 0;
     snapshot->is_quorate = false;
     view.plan = mu_sched_plan(&arena, snapshot, 0);
     view.lacks_quorum = true;

@@ -126,11 +126,11 @@ START_TEST(findings_have_cause_and_remedy)
         result = mu_verify_config(cib, &(struct mu_verify_options){0}, &report);
     }
     for (size_t i = 0; i < report.count; i++) {
-        ck_assert_msg(expected, "%s: %s", findings[_i].text, report.items[i].text);
-        is_found |= strstr(report.items[i].text, expected) != NULL;
+        ck_assert_msg(expected, "%s: %s", findings[_i].text, report.items[i].message);
+        is_found |= strstr(report.items[i].message, expected) != NULL;
     }
     ck_assert_msg(is_found || !expected, "%s: %s", findings[_i].text,
-                  report.count > 0 ? report.items[0].text : "no message");
+                  report.count > 0 ? report.items[0].message : "no message");
     ck_assert_int_eq(result < 0, findings[_i].is_refused);
 }
 END_TEST
@@ -206,7 +206,7 @@ START_TEST(no_link_of_a_node_can_be_the_witness)
     mu_lease_check_witness(&conf, "192.0.2.1:99", &report);
     mu_lease_check_witness(&conf, "[2001:DB8:0::1]", &report);
     ck_assert_uint_eq(report.errors_count, 2);
-    ck_assert_ptr_nonnull(strstr(report.items[0].text, "is the cluster node \"n1\""));
+    ck_assert_ptr_nonnull(strstr(report.items[0].message, "is the cluster node \"n1\""));
 }
 END_TEST
 

@@ -29,7 +29,7 @@ teardown(void)
 static void
 configure(const char *resources, const char *others)
 {
-    struct mu_errbuf err = {{0}, 0, 0};
+    struct mu_errbuf err = {0};
     const char *xml = mu_text_make(
         &arena,
         "<cib execution-date='1600000000'><configuration><nodes><node id='1' "

@@ -64,7 +64,7 @@ text_apply(const char *text, enum mu_crm_mode mode)
     mu_report_init(&report, &arena);
     if (mu_crm_apply(doc, (struct mu_span){(const unsigned char *)text, strlen(text)},
                      &(struct mu_crm_options){.mode = mode}, &report)) {
-        ck_abort_msg("%s: %s", text, report.items[0].text);
+        ck_abort_msg("%s: %s", text, report.items[0].message);
     }
     return doc;
 }

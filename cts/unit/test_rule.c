@@ -32,7 +32,7 @@ rule_in(const struct mu_zone *zone, const char *xml)
 {
     const struct mu_config *config = NULL;
     struct mu_doc *doc = NULL;
-    struct mu_errbuf err = {{0}, 0, 0};
+    struct mu_errbuf err = {0};
     const char *text = mu_text_make(
         &arena,
         "<configuration><resources><primitive id='a' class='lsb' type='x'/>"

@@ -494,7 +494,7 @@ START_TEST(a_stopped_fence_device_is_a_hazard_and_no_outage)
     stand = mu_show_stand(&sight, &arena);
     ck_assert_uint_eq(stand.down_count + stand.retried_count, 0);
     ck_assert_uint_eq(stand.hazards_count, 1);
-    ck_assert_str_eq(stand.hazards[0].text,
+    ck_assert_str_eq(stand.hazards[0].message,
                      "fence device power is not running: no node may run it");
     answer = mu_show_status(&sight, &arena);
     ck_assert_str_eq(text_of(answer, "health"), "degraded");

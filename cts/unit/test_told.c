@@ -42,7 +42,7 @@ static const char *const cib =
 static void
 setup(void)
 {
-    struct mu_errbuf err = {{0}, 0, 0};
+    struct mu_errbuf err = {0};
     struct mu_span span = {(const unsigned char *)cib, strlen(cib)};
     struct mu_snapshot *snapshot;
 

@@ -146,7 +146,7 @@ propose(const struct mu_balancer *balancer, struct mu_arena *arena)
     mu_report_init(&report, arena);
     if (change_make(&balancer->answer, cib, &report, arena) < 0) {
         mu_log(MU_TRACE_WARNING, "cannot balance the load: %s",
-               report.count > 0 ? report.items[0].text : "the configuration cannot be changed");
+               report.count > 0 ? report.items[0].message : "the configuration cannot be changed");
     } else {
         mu_text_buffer_init(&text, arena);
         mu_doc_write_pretty(mu_doc_root(cib), 1, &text);

@@ -601,10 +601,10 @@ compare_hazards(struct look *look, const struct mu_alert_stand *stand)
     bool is_changed = stand->hazards_count != seen->hazards_count;
 
     for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        if (mu_index_find(&known, stand->hazards[i].id) == MU_INDEX_NONE) {
+        if (mu_index_find(&known, stand->hazards[i].object) == MU_INDEX_NONE) {
             struct draft draft = draft_begin(look->arena);
 
-            draft_text(&draft, "desc", stand->hazards[i].text);
+            draft_text(&draft, "desc", stand->hazards[i].message);
             emit(look, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
                 "resilience";
             is_changed = true;
@@ -616,7 +616,7 @@ compare_hazards(struct look *look, const struct mu_alert_stand *stand)
     seen->hazards = mu_arena_new(seen->arena, const char *, stand->hazards_count + 1);
     seen->hazards_count = stand->hazards_count;
     for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        seen->hazards[i] = mu_arena_strdup(seen->arena, stand->hazards[i].id);
+        seen->hazards[i] = mu_arena_strdup(seen->arena, stand->hazards[i].object);
     }
 }
 

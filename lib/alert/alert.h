@@ -15,6 +15,7 @@
  * life of the daemon (with mu_alert_visit()) neither misses an event nor has it
  * twice. */
 
+#include "base/diagnostic.h"
 #include "base/instant.h"
 #include "base/pair.h"
 #include "replica/state.h"
@@ -50,13 +51,6 @@ struct mu_alert_down {
     const char *text; /* Why. */
 };
 
-/* Something that would prevent the next recovery. */
-struct mu_alert_hazard {
-    const char *id; /* Stays the same while the hazard lasts. */
-    const char *text;
-    bool must_last; /* It is reported only after some seconds, as it can be a normal step. */
-};
-
 /* A member whose previous boot was ended by its own guard. */
 struct mu_alert_reset {
     const char *node;
@@ -78,7 +72,9 @@ struct mu_alert_stand {
     uint32_t unresolved_count;
     const char *pause;       /* Why the fencing of remote nodes is paused; or null. */
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
-    const struct mu_alert_hazard *hazards;
+    /* What would prevent the next recovery. The object identifies a hazard while it lasts. One of
+     * self-fencing is reported only after some seconds, as it can be a normal step. */
+    const struct mu_diagnostic *hazards;
     uint32_t hazards_count;
     const struct mu_alert_reset *resets;
     uint32_t resets_count;

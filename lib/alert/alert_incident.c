@@ -364,16 +364,18 @@ raise_down(struct update *update, const struct mu_alert_down *down, uint32_t cou
 
 /* The cause of a slow hazard can change before it is reported; the report has the newest. */
 static void
-raise_hazard(struct update *update, const struct mu_alert_hazard *hazard)
+raise_hazard(struct update *update, const struct mu_diagnostic *hazard)
 {
-    const struct mu_pair fact = {"desc", hazard->text};
+    const struct mu_pair fact = {"desc", hazard->message};
     struct mu_alert_fault *slow;
 
-    raise_plain(update, hazard->must_last ? MU_ALERT_FAULT_SLOW_HAZARD : MU_ALERT_FAULT_HAZARD,
-                hazard->id, hazard->text);
-    slow = find_fault(update, MU_ALERT_FAULT_SLOW_HAZARD, hazard->id);
-    if (slow && !*slow->summary && strcmp(slow->text, hazard->text) != 0) {
-        describe(update, slow, hazard->text,
+    raise_plain(update,
+                hazard->code == MU_CODE_SELF_FENCING ? MU_ALERT_FAULT_SLOW_HAZARD
+                                                     : MU_ALERT_FAULT_HAZARD,
+                hazard->object, hazard->message);
+    slow = find_fault(update, MU_ALERT_FAULT_SLOW_HAZARD, hazard->object);
+    if (slow && !*slow->summary && strcmp(slow->text, hazard->message) != 0) {
+        describe(update, slow, hazard->message,
                  (struct mu_alert_event){.facts = &fact, .facts_count = 1});
     }
 }
@@ -927,14 +929,15 @@ mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
                          const struct mu_alert_stand *stand, struct mu_instant now,
                          struct mu_arena *scratch)
 {
-    struct mu_alert_hazard *hazards =
-        mu_arena_new(scratch, struct mu_alert_hazard, stand->hazards_count + 1);
+    struct mu_diagnostic *hazards =
+        mu_arena_new(scratch, struct mu_diagnostic, stand->hazards_count + 1);
     struct mu_alert_stand settled = *stand;
 
     settled.hazards = hazards;
     settled.hazards_count = 0;
     for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        if (!stand->hazards[i].must_last || has_lasted(incidents, stand->hazards[i].id, now)) {
+        if (stand->hazards[i].code != MU_CODE_SELF_FENCING ||
+            has_lasted(incidents, stand->hazards[i].object, now)) {
             hazards[settled.hazards_count++] = stand->hazards[i];
         }
     }

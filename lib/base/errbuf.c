@@ -18,6 +18,7 @@ mu_errbuf_set(struct mu_errbuf *err, const char *format, ...)
     va_end(args);
     err->line = 0;
     err->column = 0;
+    err->field = NULL;
 }
 
 void

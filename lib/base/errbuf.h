@@ -15,9 +15,10 @@ struct mu_errbuf {
     char text[MU_ERRBUF_SIZE]; /* Always NUL-terminated. */
     unsigned line;             /* Position in the input; 0 when unknown. */
     unsigned column;           /* From 1; 0 when unknown. */
+    const char *field;         /* The parameter or option that is wrong, or null; borrowed. */
 };
 
-/* Sets the sentence and forgets the position. */
+/* Sets the sentence and forgets the position and the field. */
 MU_PRINTF(2, 3) void mu_errbuf_set(struct mu_errbuf *err, const char *format, ...);
 
 /* Puts "PREFIX: " in front of the sentence; the position stays. */

@@ -65,7 +65,7 @@ filters_check(struct mu_report *report, const struct mu_doc_element *owner,
             }
             if (!*known) {
                 (void)mu_report_error(
-                    report, MU_REPORT_REASON_VALUE, NULL,
+                    report, MU_CODE_VALUE, NULL,
                     "alert \"%.80s\": invalid value \"%.80s\" for %s: expected "
                     "%s",
                     id, value, options[i].name, options[i].expected);

@@ -145,7 +145,7 @@ options_apply(struct mu_apply *apply, enum mu_kind kind,
     id = id ? id : mu_apply_default_id(kind);
     mu_doc_append(section, object);
     if (!mu_workspace_claim(workspace, object, id)) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_NAME, word,
+        return mu_report_error(workspace->report, MU_CODE_NAME, word,
                                "id \"%.80s\" is already in use", id);
     }
     return mu_workspace_identify(workspace, object, NULL);
@@ -251,7 +251,7 @@ node_apply(struct mu_apply *apply, struct mu_doc_element *object)
 
     if (other && other != old) {
         return mu_report_error(
-            workspace->report, MU_REPORT_REASON_NAME,
+            workspace->report, MU_CODE_NAME,
             mu_doc_origin(object, id ? "id" : "uname"),
             "node id %.80s is already used by node \"%.80s\"", new_id,
             mu_kinds_name_of(other));
@@ -307,7 +307,7 @@ name_check(struct mu_apply *apply, enum mu_kind kind,
     what = mu_kinds_of(old) == MU_KIND_NONE
                ? "object's child element"
                : mu_kinds_info(mu_kinds_of(old))->keyword;
-    return mu_report_error(apply->workspace->report, MU_REPORT_REASON_NAME,
+    return mu_report_error(apply->workspace->report, MU_CODE_NAME,
                            word, "id \"%.80s\" is already in use by an existing %s",
                            id, what);
 }
@@ -329,7 +329,7 @@ member_check(struct mu_apply *apply, const struct mu_doc_element *container,
     }
     if (above || (!mu_doc_is(member, "primitive") &&
                   !(may_be_group && mu_doc_is(member, "group")))) {
-        return mu_report_error(report, MU_REPORT_REASON_VALUE, word,
+        return mu_report_error(report, MU_CODE_VALUE, word,
                                "\"%.80s\" is a %s, but a member of a %s must "
                                "be %s",
                                id, mu_doc_name(member), mu_doc_name(container),
@@ -340,14 +340,14 @@ member_check(struct mu_apply *apply, const struct mu_doc_element *container,
         return 0;
     }
     if (parent == container) {
-        return mu_report_error(report, MU_REPORT_REASON_SYNTAX, word,
+        return mu_report_error(report, MU_CODE_SYNTAX, word,
                                "resource \"%.80s\" is already a member; list "
                                "each member only once",
                                id);
     }
     /* A file may bring another layout, but not two at once. */
     if (apply->is_typed || mu_doc_origin(parent, "id")) {
-        return mu_report_error(report, MU_REPORT_REASON_USED, word,
+        return mu_report_error(report, MU_CODE_USED, word,
                                "resource \"%.80s\" is already in %s \"%.80s\"",
                                id, mu_doc_name(parent),
                                mu_doc_get(parent, "id"));
@@ -428,7 +428,7 @@ object_put(struct mu_apply *apply, enum mu_kind kind,
         }
     }
     if (has_id && !mu_workspace_claim(workspace, object, id)) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
+        return mu_report_error(workspace->report, MU_CODE_NAME,
                                mu_doc_origin(object, "id"),
                                "id \"%.80s\" is already in use", id);
     }
@@ -497,7 +497,7 @@ mu_apply_check_containers(struct mu_workspace *workspace)
         }
         if (!child) {
             result = mu_report_error(
-                workspace->report, MU_REPORT_REASON_USED, NULL,
+                workspace->report, MU_CODE_USED, NULL,
                 "%s \"%.80s\" would have no members; delete it, or add another "
                 "member",
                 mu_kinds_info(kind)->keyword, mu_doc_get(object, "id"));
@@ -532,7 +532,7 @@ xml_members_free(struct mu_apply *apply, struct mu_doc_element *object)
         }
         id = mu_doc_get(element, "id");
         if (!id) {
-            return mu_report_error(workspace->report, MU_REPORT_REASON_SYNTAX,
+            return mu_report_error(workspace->report, MU_CODE_SYNTAX,
                                    NULL, "<%.80s> needs an id",
                                    mu_doc_name(element));
         }
@@ -542,7 +542,7 @@ xml_members_free(struct mu_apply *apply, struct mu_doc_element *object)
             mu_workspace_drop(workspace, other);
         }
         if (!mu_workspace_claim(workspace, element, id)) {
-            return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
+            return mu_report_error(workspace->report, MU_CODE_NAME,
                                    NULL, "id \"%.80s\" is already in use", id);
         }
         r = mu_workspace_identify(workspace, element, NULL);
@@ -566,7 +566,7 @@ mu_apply_xml(struct mu_apply *apply, struct mu_doc_element *object,
         kind = mu_kinds_by_keyword(mu_doc_name(object));
         object = mu_doc_first_named(object, "meta_attributes");
         if (!object) {
-            return mu_report_error(workspace->report, MU_REPORT_REASON_SYNTAX,
+            return mu_report_error(workspace->report, MU_CODE_SYNTAX,
                                    word,
                                    "expected a <meta_attributes> child "
                                    "element");
@@ -574,7 +574,7 @@ mu_apply_xml(struct mu_apply *apply, struct mu_doc_element *object,
         mu_doc_remove(object);
     }
     if (kind == MU_KIND_NONE || kind == MU_KIND_USER) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_SYNTAX, word,
+        return mu_report_error(workspace->report, MU_CODE_SYNTAX, word,
                                "<%.80s> is no object of a configuration",
                                mu_doc_name(object));
     }
@@ -582,7 +582,7 @@ mu_apply_xml(struct mu_apply *apply, struct mu_doc_element *object,
         return node_apply(apply, object);
     }
     if (kind != MU_KIND_FENCING && !mu_doc_get(object, "id")) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_SYNTAX, word,
+        return mu_report_error(workspace->report, MU_CODE_SYNTAX, word,
                                "<%.80s> needs an id", mu_doc_name(object));
     }
     if (kind == MU_KIND_FENCING) {

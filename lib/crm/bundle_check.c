@@ -24,7 +24,7 @@ refuse(const struct check *check, const char *text)
 {
     struct mu_report *report = check->report;
 
-    (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL, "bundle \"%.80s\": %s", check->id,
+    (void)mu_report_error(report, MU_CODE_VALUE, NULL, "bundle \"%.80s\": %s", check->id,
                           text);
     report->items[report->count - 1].object = check->id;
 }
@@ -230,7 +230,7 @@ ids_check(const struct check *check)
         const char *id = check->config->resources[i].id;
 
         if (is_part_id(check, id)) {
-            (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
+            (void)mu_report_error(report, MU_CODE_VALUE, NULL,
                                   "resource \"%.80s\": bundle \"%.80s\" uses such ids for its "
                                   "parts; choose another id",
                                   id, check->id);

@@ -28,7 +28,7 @@ usage_fail(struct command *command, size_t position, const char *usage)
                                      ? &command->words[position]
                                      : &command->statement->last;
 
-    return mu_report_error(command->workspace->report, MU_REPORT_REASON_SYNTAX,
+    return mu_report_error(command->workspace->report, MU_CODE_SYNTAX,
                            word, "expected %s", usage);
 }
 
@@ -49,7 +49,7 @@ delete_run(struct command *command)
         object = mu_workspace_object(command->workspace, names[i]);
         if (object && mu_doc_is(object, "node") && !command->is_forced) {
             return mu_report_error(
-                command->workspace->report, MU_REPORT_REASON_USED,
+                command->workspace->report, MU_CODE_USED,
                 &command->words[i],
                 "\"%.80s\" is a node; use \"muster node delete\" to remove the "
                 "node from the cluster, or use --force to delete only its "
@@ -77,7 +77,7 @@ rename_run(struct command *command)
     object = mu_workspace_find(workspace, from);
     if (!object || mu_kinds_of(object) == MU_KIND_NONE) {
         if (mu_workspace_object(workspace, from)) {
-            return mu_report_error(workspace->report, MU_REPORT_REASON_USED,
+            return mu_report_error(workspace->report, MU_CODE_USED,
                                    &command->words[0],
                                    "object \"%.80s\" cannot be renamed", from);
         }
@@ -85,11 +85,11 @@ rename_run(struct command *command)
                                     from);
     }
     if (!mu_text_is_id(to)) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
+        return mu_report_error(workspace->report, MU_CODE_NAME,
                                &command->words[1], "invalid id \"%.80s\"", to);
     }
     if (mu_workspace_find(workspace, to)) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
+        return mu_report_error(workspace->report, MU_CODE_NAME,
                                &command->words[1],
                                "id \"%.80s\" is already in use", to);
     }
@@ -119,7 +119,7 @@ group_add(struct command *command, struct mu_doc_element *group,
 
     if (!mu_doc_is(mu_doc_parent(member), "resources")) {
         return mu_report_error(
-            workspace->report, MU_REPORT_REASON_USED, &command->words[2],
+            workspace->report, MU_CODE_USED, &command->words[2],
             "resource \"%.80s\" is already in %s \"%.80s\"",
             command->words[2].text, mu_doc_name(mu_doc_parent(member)),
             mu_doc_get(mu_doc_parent(member), "id"));
@@ -176,7 +176,7 @@ group_remove(struct command *command, struct mu_doc_element *group,
     }
     mu_doc_append(mu_workspace_section_get(workspace, "resources"), member);
     if (!has_member(group)) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_USED,
+        return mu_report_error(workspace->report, MU_CODE_USED,
                                &command->words[2],
                                "cannot remove resource \"%.80s\": it is the "
                                "last member of the group; delete the group "
@@ -276,7 +276,7 @@ op_attribute_set(struct command *command, struct mu_doc_element *op,
         return mu_values_check_pair(report, pair, word);
     }
     if (is_key || !mu_option_find(MU_SCOPE_OPERATION, name)) {
-        return mu_report_error(report, MU_REPORT_REASON_MISSING,
+        return mu_report_error(report, MU_CODE_MISSING,
                                &command->words[0],
                                "unknown operation attribute \"%.80s\"", name);
     }
@@ -303,7 +303,7 @@ op_value_set(struct command *command, struct mu_doc_element *object,
 
     if (count != 1) {
         return mu_report_error(
-            command->workspace->report, MU_REPORT_REASON_MISSING,
+            command->workspace->report, MU_CODE_MISSING,
             &command->words[0],
             count == 0 ? "resource \"%.80s\" has no operation \"%.80s\""
                        : "resource \"%.80s\" has several \"%.80s\" operations; "
@@ -331,7 +331,7 @@ value_set(struct command *command, struct mu_doc_element *object,
     if (strchr(path, '.')) {
         return op_value_set(command, object, path);
     }
-    return mu_report_error(command->workspace->report, MU_REPORT_REASON_MISSING,
+    return mu_report_error(command->workspace->report, MU_CODE_MISSING,
                            &command->words[0],
                            "object \"%.80s\" has no attribute \"%.80s\"",
                            mu_kinds_name_of(object), path);
@@ -380,7 +380,7 @@ monitor_role(struct command *command, struct mu_doc_element *op,
 
     if (!role) {
         return mu_report_error(command->workspace->report,
-                               MU_REPORT_REASON_SYNTAX, &command->words[0],
+                               MU_CODE_SYNTAX, &command->words[0],
                                "invalid role \"%.80s\": expected Started, "
                                "Stopped, Promoted or Unpromoted",
                                text);
@@ -523,7 +523,7 @@ delete_check(struct mu_workspace *workspace,
     struct mu_doc_element *other = NULL;
 
     if (holder && !is_named(holder, names, count)) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_USED, word,
+        return mu_report_error(workspace->report, MU_CODE_USED, word,
                                "object \"%.80s\" still refers to attributes of "
                                "\"%.80s\"",
                                mu_kinds_name_of(holder), name);
@@ -536,7 +536,7 @@ delete_check(struct mu_workspace *workspace,
 
         if (template && strcmp(template, name) == 0 &&
             !is_named(other, names, count)) {
-            return mu_report_error(workspace->report, MU_REPORT_REASON_USED,
+            return mu_report_error(workspace->report, MU_CODE_USED,
                                    word,
                                    "primitive \"%.80s\" still uses template "
                                    "\"%.80s\"",

@@ -66,7 +66,7 @@ entry_parse_xml(struct loader *loader, struct entry *entry)
     r = mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)},
                      &doc, &err);
     if (r < 0) {
-        return mu_report_error(loader->report, MU_REPORT_REASON_SYNTAX,
+        return mu_report_error(loader->report, MU_CODE_SYNTAX,
                                &statement->words[0], "%s", err.text);
     }
     entry->object = mu_doc_make_copy(loader->workspace.doc, mu_doc_root(doc));
@@ -78,7 +78,7 @@ entry_parse_xml(struct loader *loader, struct entry *entry)
         entry->kind = mu_kinds_by_keyword(mu_doc_name(entry->object));
     }
     if (entry->kind == MU_KIND_NONE) {
-        return mu_report_error(loader->report, MU_REPORT_REASON_SYNTAX,
+        return mu_report_error(loader->report, MU_CODE_SYNTAX,
                                &statement->words[0],
                                "<%.80s> is no object of a configuration",
                                mu_doc_name(entry->object));
@@ -138,7 +138,7 @@ keyword_fail(struct loader *loader, const struct mu_statement *statement)
     const char *keywords[MU_KIND_NONE + 6];
     size_t count = 0;
     const char *why = line_judge(loader, statement);
-    int r = mu_report_error(loader->report, MU_REPORT_REASON_SYNTAX, word,
+    int r = mu_report_error(loader->report, MU_CODE_SYNTAX, word,
                             "unknown statement \"%.80s\"%s", word->text, why);
 
     for (enum mu_kind kind = 0; kind < MU_KIND_NONE; kind++) {
@@ -426,7 +426,7 @@ entries_check(struct loader *loader, const struct entries *entries)
             mu_index_add(&index, key, (uint32_t)i);
         } else if (entries->items[other].kind == entry->kind) {
             result = mu_report_error(
-                loader->report, MU_REPORT_REASON_NAME, word,
+                loader->report, MU_CODE_NAME, word,
                 "object \"%.80s\" is already defined on line %u", entry->name,
                 entries->items[other].statement->words[0].line);
         }
@@ -619,7 +619,7 @@ text_apply(struct loader *loader, struct mu_span text)
         struct mu_word word = {
             .text = "", .line = err.line, .column = err.column, .width = 1};
 
-        (void)mu_report_error(loader->report, MU_REPORT_REASON_SYNTAX,
+        (void)mu_report_error(loader->report, MU_CODE_SYNTAX,
                               err.line > 0 ? &word : NULL, "%s", err.text);
         return -EBADMSG;
     }

@@ -168,7 +168,7 @@ value_change(struct mu_edit *edit, struct mu_doc_element *object,
 
     if (!*name || (value && !mu_doc_can_hold(value)) ||
         !mu_doc_can_hold(name)) {
-        return mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE,
+        return mu_report_error(edit->workspace.report, MU_CODE_VALUE,
                                NULL,
                                "%s: a name or value contains invalid "
                                "characters",
@@ -197,7 +197,7 @@ value_change(struct mu_edit *edit, struct mu_doc_element *object,
     } else if (value) {
         value_add(edit, object, place, name, value);
     } else {
-        return mu_report_error(edit->workspace.report, MU_REPORT_REASON_MISSING,
+        return mu_report_error(edit->workspace.report, MU_CODE_MISSING,
                                NULL, "%s \"%.80s\" has no attribute \"%.80s\"",
                                mu_doc_name(object),
                                object_name ? object_name : "", name);
@@ -622,7 +622,7 @@ place_begin(struct mu_edit *edit, const struct mu_edit_place *place,
         return r;
     }
     if (place->until && !mu_doc_can_hold(place->until)) {
-        return mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE,
+        return mu_report_error(edit->workspace.report, MU_CODE_VALUE,
                                NULL, "invalid expiry date for the move or ban");
     }
     *ret_resource = mu_doc_get(mu_edit_topmost(resource), "id");

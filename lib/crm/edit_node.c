@@ -31,7 +31,7 @@ mu_edit_node_refuse_replica(struct mu_edit *edit, const char *uname)
     if (!node || node->remote_kind != MU_REMOTE_KIND_BUNDLE) {
         return 0;
     }
-    return mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE, NULL,
+    return mu_report_error(edit->workspace.report, MU_CODE_VALUE, NULL,
                            "node \"%.80s\" is a replica of a bundle; specify the node that runs "
                            "its container, or run \"muster node standby %.80s\" to stop the "
                            "resource inside",
@@ -125,7 +125,7 @@ mu_edit_node_delete(struct mu_doc *cib, const char *uname, struct mu_report *rep
                              ? mu_config_outermost(edit.config, remote->container)
                              : remote->container;
 
-        r = mu_report_error(report, MU_REPORT_REASON_USED, NULL,
+        r = mu_report_error(report, MU_CODE_USED, NULL,
                             "cannot delete node \"%.80s\": resource \"%.80s\" defines it; first "
                             "delete %s",
                             uname, edit.config->resources[owner].id,

@@ -143,7 +143,7 @@ mu_edit_timed_in(struct mu_edit *edit, const struct mu_edit_timed *timed, bool *
     int r = set_choose(edit, timed, &set);
 
     if (r == 0 && timed->until && !mu_doc_can_hold(timed->until)) {
-        r = mu_report_error(edit->workspace.report, MU_REPORT_REASON_VALUE, NULL,
+        r = mu_report_error(edit->workspace.report, MU_CODE_VALUE, NULL,
                             "invalid expiry date");
     }
     if (r == 0 && set.object) {

@@ -45,7 +45,7 @@ statement_parse(struct mu_grammar *grammar, enum mu_kind kind,
         return mu_grammar_acl_target(grammar, element);
     case MU_KIND_USER:
         return mu_report_error(
-            grammar->report, MU_REPORT_REASON_VALUE,
+            grammar->report, MU_CODE_VALUE,
             &grammar->statement->words[0],
             "\"user\" was removed in schema 2.0; use \"acl_target\" and "
             "\"role\"");

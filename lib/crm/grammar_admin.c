@@ -269,7 +269,7 @@ permissions_parse(struct mu_grammar *grammar, struct mu_doc_element *role,
     }
     if (id) {
         if (!mu_text_is_id(id)) {
-            return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
+            return mu_report_error(grammar->report, MU_CODE_NAME, word,
                                    "invalid id \"%.80s\"", id);
         }
         mu_grammar_say(grammar, permission, "id", id, word);

@@ -215,7 +215,7 @@ bracket_parse(struct mu_grammar *grammar, struct mu_doc_element *set,
         }
     }
     if (!mu_doc_first(first_set)) {
-        return mu_report_error(grammar->report, MU_REPORT_REASON_VALUE, opening,
+        return mu_report_error(grammar->report, MU_CODE_VALUE, opening,
                                "a set requires at least one resource");
     }
     for (set = first_set; set; set = mu_doc_next(set)) {
@@ -377,7 +377,7 @@ location_score_parse(struct mu_grammar *grammar,
     }
     score = mu_grammar_score(grammar, text);
     if (!score) {
-        return mu_report_error(grammar->report, MU_REPORT_REASON_VALUE, word,
+        return mu_report_error(grammar->report, MU_CODE_VALUE, word,
                                "invalid score \"%.80s\": expected an integer, "
                                "inf or -inf",
                                text);
@@ -519,7 +519,7 @@ mu_grammar_colocation(struct mu_grammar *grammar,
     if (!score) {
         /* Other shells take it for the name of an attribute, which no schema
          * of today allows and which has no effect. */
-        return mu_report_error(grammar->report, MU_REPORT_REASON_VALUE, word,
+        return mu_report_error(grammar->report, MU_CODE_VALUE, word,
                                "invalid score \"%.80s\": expected an integer, "
                                "inf or -inf",
                                text);

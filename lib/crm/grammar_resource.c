@@ -158,7 +158,7 @@ op_attribute_set(struct mu_grammar *grammar, struct mu_doc_element *op,
 
     if (strcmp(name, "$id") == 0) {
         if (!mu_text_is_id(value)) {
-            return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
+            return mu_report_error(grammar->report, MU_CODE_NAME, word,
                                    "invalid id \"%.80s\"", value);
         }
         name = "id";

@@ -15,7 +15,7 @@ rule_head_parse(struct mu_grammar *grammar, struct mu_doc_element *rule)
 
     if (text) {
         if (!mu_text_is_id(text)) {
-            return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
+            return mu_report_error(grammar->report, MU_CODE_NAME, word,
                                    "invalid id \"%.80s\"", text);
         }
         mu_grammar_say(grammar, rule, "id", text, word);

@@ -34,7 +34,7 @@ set_id_parse(struct mu_grammar *grammar, struct mu_doc_element *set)
         return true;
     }
     if (!mu_text_is_id(id)) {
-        mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
+        mu_report_error(grammar->report, MU_CODE_NAME, word,
                         "invalid id \"%.80s\"", id);
         return false;
     }
@@ -315,7 +315,7 @@ mu_grammar_tag(struct mu_grammar *grammar, struct mu_doc_element *tag)
         }
         name = word->text;
     } else if (!mu_text_is_id(name)) {
-        return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
+        return mu_report_error(grammar->report, MU_CODE_NAME, word,
                                "invalid id \"%.80s\"", name);
     }
     mu_grammar_say(grammar, tag, "id", name, word);
@@ -353,7 +353,7 @@ mu_grammar_property(struct mu_grammar *grammar, struct mu_doc_element *set)
 
     if (id) {
         if (!mu_text_is_id(id)) {
-            return mu_report_error(grammar->report, MU_REPORT_REASON_NAME, word,
+            return mu_report_error(grammar->report, MU_CODE_NAME, word,
                                    "invalid id \"%.80s\"", id);
         }
         if (mu_option_find(MU_SCOPE_CLUSTER, id)) {

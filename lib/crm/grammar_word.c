@@ -80,7 +80,7 @@ mu_grammar_fail(struct mu_grammar *grammar, const struct mu_word *word,
     va_start(args, format);
     (void)mu_text_vformat(sentence, sizeof(sentence), format, args);
     va_end(args);
-    return mu_report_error(grammar->report, MU_REPORT_REASON_SYNTAX, word, "%s",
+    return mu_report_error(grammar->report, MU_CODE_SYNTAX, word, "%s",
                            sentence);
 }
 
@@ -96,7 +96,7 @@ mu_grammar_take_id(struct mu_grammar *grammar, const char *what,
     }
     if (!mu_text_is_id(word->text)) {
         return mu_report_error(
-            grammar->report, MU_REPORT_REASON_NAME, word,
+            grammar->report, MU_CODE_NAME, word,
             "invalid id \"%.80s\": expected a letter or \"_\", followed by "
             "letters, digits, \"_\", \"-\" or \".\"",
             word->text);

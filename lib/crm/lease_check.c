@@ -10,7 +10,7 @@
 #include "model/witness.h"
 
 /* Errors are only counted here: the caller looks at the report. */
-#define refuse(report, ...) (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL, __VA_ARGS__)
+#define refuse(report, ...) (void)mu_report_error(report, MU_CODE_VALUE, NULL, __VA_ARGS__)
 
 static void
 disks_check(const struct mu_params_context *device, struct mu_report *report)

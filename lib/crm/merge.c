@@ -89,7 +89,7 @@ is_conflict(struct work *work, const struct mu_doc_element *object,
                           name, what);
         return false;
     }
-    (void)mu_report_error(work->report, MU_REPORT_REASON_USED, NULL,
+    (void)mu_report_error(work->report, MU_CODE_USED, NULL,
                           "conflict: object \"%.80s\" was %s by another user "
                           "while you were changing it",
                           name, what);
@@ -162,7 +162,7 @@ mu_merge_config(const struct mu_merge *merge, struct mu_report *report)
     size_t errors_count = report->errors_count;
 
     if (!sides.current || !sides.before || !sides.after) {
-        (void)mu_report_error(report, MU_REPORT_REASON_SYNTAX, NULL,
+        (void)mu_report_error(report, MU_CODE_SYNTAX, NULL,
                               "the document has no <configuration> element");
     } else {
         children_merge(&work, &sides);

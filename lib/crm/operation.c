@@ -191,7 +191,7 @@ mu_operation_trace(struct mu_doc *cib, const struct mu_operation_trace *trace,
         r = mu_workspace_identify(&edit.workspace, primitive, NULL);
     }
     if (r == 0 && count == 0) {
-        r = mu_report_error(report, MU_REPORT_REASON_MISSING, NULL,
+        r = mu_report_error(report, MU_CODE_MISSING, NULL,
                             "resource \"%.80s\" has no operation %.80s%s%s to "
                             "trace",
                             trace->id, trace->name ? trace->name : "",

@@ -75,7 +75,7 @@ reference_check(struct mu_workspace *workspace,
         return 0;
     }
     if (!word) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING,
+        return mu_report_error(workspace->report, MU_CODE_MISSING,
                                NULL,
                                "object \"%.80s\" refers to %s \"%.80s\", which "
                                "would no longer exist",
@@ -112,7 +112,7 @@ set_reference_check(struct mu_workspace *workspace,
         target = descendant_find(target, mu_doc_name(element));
     }
     if (!target || target == element) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING,
+        return mu_report_error(workspace->report, MU_CODE_MISSING,
                                word,
                                "object \"%.80s\" is not a set of type %s and "
                                "does not contain such a set",

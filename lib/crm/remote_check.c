@@ -31,7 +31,7 @@ value_of(const struct mu_config_blocks *blocks, const char *name)
 }
 
 bool
-mu_remote_check_refuses(const struct mu_config *config, const struct mu_config_warning *warning)
+mu_remote_check_refuses(const struct mu_config *config, const struct mu_diagnostic *warning)
 {
     uint32_t index = mu_config_find_resource(config, warning->object);
     const struct mu_config_resource *one =
@@ -47,7 +47,7 @@ mu_remote_check_refuses(const struct mu_config *config, const struct mu_config_w
 static void
 refuse(struct mu_report *report, const char *id, const char *text)
 {
-    (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL, "resource \"%.80s\": %s", id, text);
+    (void)mu_report_error(report, MU_CODE_VALUE, NULL, "resource \"%.80s\": %s", id, text);
     report->items[report->count - 1].object = id;
 }
 
@@ -192,7 +192,7 @@ quorum_option_check(const struct mu_config *config, struct mu_report *report)
         const char *value = mu_pair_find(block->pairs, block->pairs_count, option->name);
 
         if (value && mu_option_effect(option, value) != MU_OPTION_IS_OBEYED) {
-            (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
+            (void)mu_report_error(report, MU_CODE_VALUE, NULL,
                                   "%s=%.40s is not supported: %s", option->name, value,
                                   option->help);
             report->items[report->count - 1].object = block->id;

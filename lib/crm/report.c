@@ -26,15 +26,16 @@ mu_report_init(struct mu_report *report, struct mu_arena *arena)
 }
 
 MU_PRINTF(3, 0)
-static struct mu_report_message *
+static struct mu_diagnostic *
 message_add(struct mu_report *report, const struct mu_word *word,
             const char *format, va_list args)
 {
-    struct mu_report_message *message = mu_vec_add(report->arena, report);
+    struct mu_diagnostic *message = mu_vec_add(report->arena, report);
     char sentence[SENTENCE_SIZE_MAX];
 
     (void)mu_text_vformat(sentence, sizeof(sentence), format, args);
-    message->text = mu_arena_strdup(report->arena, sentence);
+    message->message = mu_arena_strdup(report->arena, sentence);
+    message->code = MU_CODE_CONFIGURATION;
     if (word) {
         message->line = word->line;
         message->column = word->column;
@@ -44,10 +45,10 @@ message_add(struct mu_report *report, const struct mu_word *word,
 }
 
 int
-mu_report_error(struct mu_report *report, enum mu_report_reason reason,
+mu_report_error(struct mu_report *report, enum mu_code reason,
                 const struct mu_word *word, const char *format, ...)
 {
-    struct mu_report_message *message;
+    struct mu_diagnostic *message;
     va_list args;
 
     va_start(args, format);
@@ -55,29 +56,29 @@ mu_report_error(struct mu_report *report, enum mu_report_reason reason,
     va_end(args);
     if (word && word->is_continued &&
         mu_kinds_by_keyword(word->text) != MU_KIND_NONE) {
-        message->text =
+        message->message =
             mu_text_make(report->arena,
                          "%s; the previous line ends in a backslash, so "
                          "\"%.80s\" does not start a new statement",
-                         message->text, word->text);
+                         message->message, word->text);
     }
-    message->severity = MU_REPORT_ERROR;
-    message->reason = reason;
+    message->severity = MU_SEVERITY_ERROR;
+    message->code = reason;
     report->errors_count++;
-    return reason == MU_REPORT_REASON_MISSING ? -ENOENT : -EBADMSG;
+    return reason == MU_CODE_MISSING ? -ENOENT : -EBADMSG;
 }
 
 void
 mu_report_warning(struct mu_report *report, const struct mu_word *word,
                   const char *object, const char *format, ...)
 {
-    struct mu_report_message *message;
+    struct mu_diagnostic *message;
     va_list args;
 
     va_start(args, format);
     message = message_add(report, word, format, args);
     va_end(args);
-    message->severity = MU_REPORT_WARNING;
+    message->severity = MU_SEVERITY_WARNING;
     message->object = object ? mu_arena_strdup(report->arena, object) : NULL;
     report->warnings_count++;
 }
@@ -86,12 +87,13 @@ void
 mu_report_info(struct mu_report *report, const char *object, const char *format,
                ...)
 {
-    struct mu_report_message *message;
+    struct mu_diagnostic *message;
     va_list args;
 
     va_start(args, format);
     message = message_add(report, NULL, format, args);
     va_end(args);
+    message->severity = MU_SEVERITY_NOTICE;
     message->object = object ? mu_arena_strdup(report->arena, object) : NULL;
 }
 
@@ -99,7 +101,7 @@ void
 mu_report_set_name(struct mu_report *report, size_t first, const char *name)
 {
     for (size_t i = first; i < report->count; i++) {
-        report->items[i].name = mu_arena_strdup(report->arena, name);
+        report->items[i].field = mu_arena_strdup(report->arena, name);
     }
 }
 
@@ -135,17 +137,17 @@ mu_report_suggest(struct mu_report *report, const char *word,
     mu_assert(report->count > 0);
     /* An object of another kind can have exactly this name. */
     if (nearest && strcmp(nearest, word) != 0) {
-        struct mu_report_message *message = &report->items[report->count - 1];
+        struct mu_diagnostic *message = &report->items[report->count - 1];
         uint32_t code = stranger_find(word);
 
-        message->nearest = mu_arena_strdup(report->arena, nearest);
+        message->remedies.suggestion = mu_arena_strdup(report->arena, nearest);
         code = code ? code : stranger_find(nearest);
         if (code) {
-            message->text = mu_text_make(report->arena,
-                                         "%s; the name that you typed or the "
-                                         "suggested name contains a non-ASCII "
-                                         "letter (U+%04X)",
-                                         message->text, (unsigned)code);
+            message->message = mu_text_make(report->arena,
+                                            "%s; the name that you typed or the "
+                                            "suggested name contains a non-ASCII "
+                                            "letter (U+%04X)",
+                                            message->message, (unsigned)code);
         }
     }
 }

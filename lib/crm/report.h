@@ -14,43 +14,16 @@
 
 #include "base/arena.h"
 #include "base/attr.h"
+#include "base/diagnostic.h"
 
 struct mu_word;
 
 /* So many errors are told one by one; who has more mends these first. */
 enum { MU_REPORT_TOLD_MAX = 50 };
 
-enum mu_report_severity {
-    MU_REPORT_INFO,    /* A side effect, or advice; it affects no exit status. */
-    MU_REPORT_WARNING, /* Taken, but it may not do what was meant. */
-    MU_REPORT_ERROR,   /* Refused. */
-};
-
-enum mu_report_reason {
-    MU_REPORT_REASON_NONE,    /* Infos and warnings. */
-    MU_REPORT_REASON_SYNTAX,  /* The language does not allow it. */
-    MU_REPORT_REASON_NAME,    /* A bad identifier, or one that is taken. */
-    MU_REPORT_REASON_MISSING, /* It names an object that does not exist. */
-    MU_REPORT_REASON_VALUE,   /* A value that the configuration cannot hold. */
-    MU_REPORT_REASON_AGENT,   /* An agent or parameter that does not exist. */
-    MU_REPORT_REASON_USED,    /* Something else needs the object as it is. */
-};
-
-struct mu_report_message {
-    enum mu_report_severity severity;
-    enum mu_report_reason reason;
-    unsigned line;       /* From 1; 0 when it belongs to no line. */
-    unsigned column;     /* From 1; 0 when it belongs to no line. */
-    unsigned width;      /* Characters to mark; 0 when there are none. */
-    const char *object;  /* Id of the object it is about, or null. */
-    const char *name;    /* The parameter or attribute it is about, or null. */
-    const char *text;    /* A sentence without full stop. */
-    const char *nearest; /* What was probably meant, or null. */
-};
-
 struct mu_report {
     struct mu_arena *arena;          /* Where messages and their texts live. */
-    struct mu_report_message *items; /* In the order of discovery. */
+    struct mu_diagnostic *items; /* In the order of discovery. */
     size_t count;
     size_t capacity;
     size_t errors_count;
@@ -63,7 +36,7 @@ void mu_report_init(struct mu_report *report, struct mu_arena *arena);
 /* Adds an error about 'word', which may be null. Returns -EBADMSG, or -ENOENT
  * for a missing object, so that callers can return it. */
 MU_PRINTF(4, 5)
-int mu_report_error(struct mu_report *report, enum mu_report_reason reason,
+int mu_report_error(struct mu_report *report, enum mu_code reason,
                     const struct mu_word *word, const char *format, ...);
 
 /* Adds a warning about 'word' or 'object', either of which may be null. */

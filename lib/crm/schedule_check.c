@@ -166,7 +166,7 @@ mu_schedule_check_values(const struct mu_config *config, uint32_t index,
     }
     faults = mu_schedule_config_find_faults(&reader, config, index);
     for (size_t i = 0; i < faults.count; i++) {
-        (void)mu_report_error(report, MU_REPORT_REASON_VALUE, NULL, "%s", faults.items[i]);
+        (void)mu_report_error(report, MU_CODE_VALUE, NULL, "%s", faults.items[i]);
     }
     if (mu_schedule_config_read(&reader, &place, &schedule) == 0) {
         doubts_check(&schedule, config->resources[index].id, options, report);

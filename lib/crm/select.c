@@ -44,7 +44,7 @@ mu_select_read(struct mu_select *select, struct mu_workspace *workspace,
             continue;
         }
         if (strncmp(word, "type:", 5) == 0 && !is_kind(word + 5)) {
-            return mu_report_error(workspace->report, MU_REPORT_REASON_VALUE,
+            return mu_report_error(workspace->report, MU_CODE_VALUE,
                                    NULL,
                                    "unknown object type \"%.80s\": expected "
                                    "\"constraint\" or a statement keyword such "

@@ -113,7 +113,7 @@ value_validate(struct mu_report *report, const struct mu_option *option,
                             : NULL;
 
     if (fault) {
-        return mu_report_error(report, MU_REPORT_REASON_VALUE, word, "%s=%.80s %s", name, value,
+        return mu_report_error(report, MU_CODE_VALUE, word, "%s=%.80s %s", name, value,
                                fault);
     }
     /* "#default" is the same as not to set it. */
@@ -121,7 +121,7 @@ value_validate(struct mu_report *report, const struct mu_option *option,
         !mu_option_judge(option, value, report->arena)) {
         return 0;
     }
-    return mu_report_error(report, MU_REPORT_REASON_VALUE, word,
+    return mu_report_error(report, MU_CODE_VALUE, word,
                            "invalid value \"%.80s\" for %s: expected %s", value,
                            name, type_text(option, report->arena));
 }
@@ -152,7 +152,7 @@ mu_values_check_one(struct mu_report *report, enum mu_option_scope scope,
     if (!fault) {
         return 0;
     }
-    (void)mu_report_error(report, MU_REPORT_REASON_VALUE, word, "%s=%.80s %s", name, value, fault);
+    (void)mu_report_error(report, MU_CODE_VALUE, word, "%s=%.80s %s", name, value, fault);
     mu_report_set_name(report, report->count - 1, name);
     return -EBADMSG;
 }
@@ -217,7 +217,7 @@ part_check(struct mu_report *report, const struct mu_doc_element *part,
         }
         if (j == count) {
             result = mu_report_error(
-                report, MU_REPORT_REASON_VALUE, mu_doc_origin(part, name),
+                report, MU_CODE_VALUE, mu_doc_origin(part, name),
                 "%s has no attribute \"%.80s\"", mu_doc_name(part), name);
             mu_report_suggest(report, name, names, count);
         }
@@ -282,7 +282,7 @@ device_check(struct mu_report *report, const struct mu_doc_element *device)
 
             if (fault && (mu_values_is_known(MU_SCOPE_DEVICE, name) ||
                           strcmp(name, "action") == 0)) {
-                result = mu_report_error(report, MU_REPORT_REASON_VALUE,
+                result = mu_report_error(report, MU_CODE_VALUE,
                                          mu_doc_origin(pair, "value"),
                                          "%s=%.80s %s", name, value, fault);
             }

@@ -143,18 +143,18 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
     mu_remote_check(config, &found);
     mu_bundle_check(config, &found);
     for (size_t i = 0; i < found.count; i++) {
-        const struct mu_report_message *one = &found.items[i];
+        const struct mu_diagnostic *one = &found.items[i];
 
         if (!is_name_wanted(verify, one->object)) {
             continue;
         }
-        if (one->severity == MU_REPORT_ERROR) {
+        if (one->severity == MU_SEVERITY_ERROR) {
             verify->is_wrong |=
-                mu_report_error(verify->report, one->reason, NULL, "%s", one->text) < 0;
+                mu_report_error(verify->report, one->code, NULL, "%s", one->message) < 0;
             verify->report->items[verify->report->count - 1].object =
                 mu_arena_strdup(verify->report->arena, one->object);
         } else {
-            mu_report_warning(verify->report, NULL, one->object, "%s", one->text);
+            mu_report_warning(verify->report, NULL, one->object, "%s", one->message);
         }
     }
 }
@@ -261,15 +261,15 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
         return; /* Whoever reads it will refuse it, or say what is left out. */
     }
     for (uint32_t i = 0; i < config->warnings_count; i++) {
-        const struct mu_config_warning *warning = &config->warnings[i];
+        const struct mu_diagnostic *warning = &config->warnings[i];
 
         if (is_name_wanted(verify, warning->object) && mu_remote_check_refuses(config, warning)) {
-            verify->is_wrong |= mu_report_error(verify->report, MU_REPORT_REASON_VALUE, NULL, "%s",
-                                                warning->text) < 0;
+            verify->is_wrong |= mu_report_error(verify->report, MU_CODE_VALUE, NULL, "%s",
+                                                warning->message) < 0;
         } else if (is_name_wanted(verify, warning->object) ||
-            (warning->kind == MU_CONFIG_WARNING_TOPOLOGY &&
+            (warning->code == MU_CODE_TOPOLOGY &&
              is_name_wanted(verify, "fencing_topology"))) {
-            mu_report_warning(verify->report, NULL, NULL, "%s", warning->text);
+            mu_report_warning(verify->report, NULL, NULL, "%s", warning->message);
         }
     }
     findings_check(verify, cib, config);
@@ -653,7 +653,7 @@ unknown_parameter(struct verify *verify, const struct mu_verify_agent *agent,
     }
     nearest = mu_report_nearest(name, names, count);
     verify->is_wrong |=
-        mu_report_error(verify->report, MU_REPORT_REASON_AGENT, NULL,
+        mu_report_error(verify->report, MU_CODE_AGENT, NULL,
                         "resource \"%.80s\": the agent has no parameter "
                         "\"%.80s\"%s",
                         id, name, mu_report_hint(verify->report, nearest)) < 0;
@@ -700,7 +700,7 @@ parameters_check(struct verify *verify, const struct mu_doc_element *primitive,
             !(parameter->old_name &&
               parameter_get(verify, primitive, parameter->old_name))) {
             verify->is_wrong |=
-                mu_report_error(verify->report, MU_REPORT_REASON_AGENT, NULL,
+                mu_report_error(verify->report, MU_CODE_AGENT, NULL,
                                 "resource \"%.80s\": required parameter "
                                 "\"%.80s\" is missing",
                                 id, parameter->name) < 0;
@@ -952,7 +952,7 @@ missing_report(struct verify *verify, const char *id,
         return;
     }
     verify->is_wrong |=
-        mu_report_error(verify->report, MU_REPORT_REASON_AGENT, NULL,
+        mu_report_error(verify->report, MU_CODE_AGENT, NULL,
                         "resource \"%.80s\": agent %s:%s%s%s is not installed "
                         "on this node%s",
                         id, class, provider ? provider : "",
@@ -1232,8 +1232,8 @@ values_check(struct verify *verify, enum mu_kind kind, struct mu_doc_element *ob
     verify->is_wrong |= mu_values_check(report, kind, object) < 0;
     for (size_t i = first; id && i < report->count; i++) {
         report->items[i].object = mu_arena_strdup(report->arena, id);
-        report->items[i].text =
-            mu_text_make(report->arena, "%s: %s", verify->subject, report->items[i].text);
+        report->items[i].message =
+            mu_text_make(report->arena, "%s: %s", verify->subject, report->items[i].message);
     }
 }
 
@@ -1297,7 +1297,7 @@ object_check(struct verify *verify, struct mu_doc_element *object)
                                                  : MU_SCOPE_RESOURCE);
     }
     for (size_t i = first; i < verify->report->count; i++) {
-        struct mu_report_message *one = &verify->report->items[i];
+        struct mu_diagnostic *one = &verify->report->items[i];
 
         if (!one->object) {
             one->object = mu_arena_strdup(verify->report->arena, mu_kinds_name_of(object));

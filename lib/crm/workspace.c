@@ -61,7 +61,7 @@ mu_workspace_open(struct mu_workspace *workspace, struct mu_arena *arena,
 
     *workspace = (struct mu_workspace){.arena = arena, .report = report};
     if (!configuration) {
-        mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
+        mu_report_error(report, MU_CODE_VALUE, NULL,
                         "expected a <cib> document with a <configuration> "
                         "element");
         return -EBADMSG;
@@ -343,13 +343,13 @@ mu_workspace_missing(struct mu_workspace *workspace, const struct mu_word *word,
     int r;
 
     if (bundle) {
-        return mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
+        return mu_report_error(workspace->report, MU_CODE_MISSING, word,
                                "resource \"%.80s\" not found in the configuration: the parts of "
                                "a bundle are implied; specify the bundle \"%.80s\", or restart "
                                "one replica with \"muster node fence %.80s-N\"",
                                name, bundle, bundle);
     }
-    r = mu_report_error(workspace->report, MU_REPORT_REASON_MISSING, word,
+    r = mu_report_error(workspace->report, MU_CODE_MISSING, word,
                         "%s \"%.80s\" not found%s", what, name,
                         mu_names_is_among(name, "then with and")
                             ? "; separate resource names with spaces only"

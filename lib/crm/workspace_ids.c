@@ -82,7 +82,7 @@ given_claim(struct mu_workspace *workspace, struct mu_doc_element *parent)
         }
         id = mu_doc_get(child, "id");
         if (id && !mu_workspace_claim(workspace, child, id)) {
-            return mu_report_error(workspace->report, MU_REPORT_REASON_NAME,
+            return mu_report_error(workspace->report, MU_CODE_NAME,
                                    mu_doc_origin(child, "id"),
                                    "id \"%.80s\" is already in use", id);
         }

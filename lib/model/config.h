@@ -399,24 +399,7 @@ struct mu_config_alert {
     uint32_t recipients_count;
 };
 
-enum mu_config_warning_kind {
-    MU_CONFIG_WARNING_OBJECT,   /* About the object that it names. */
-    MU_CONFIG_WARNING_TOPOLOGY, /* About a level of the fencing topology. */
-};
-
-/* Something that is accepted but suspicious, or that LENIENT mode has left out. */
-struct mu_config_warning {
-    enum mu_config_warning_kind kind;
-    const char *object; /* Name of the object that it is about, or null. */
-    const char *text;   /* For users; no code may depend on its wording. */
-    unsigned line;
-};
-
-struct mu_config_fault {
-    const char *names; /* primitive "web": op "monitor" */
-    const char *reason;
-    unsigned line;
-};
+struct mu_diagnostic;
 
 struct mu_config {
     struct mu_zone *zone; /* Of dates without one. UTC, until whoever has
@@ -454,9 +437,9 @@ struct mu_config {
     const struct mu_config_alert *alerts;
     uint32_t alerts_count;
     bool has_references;         /* An id-ref makes one element say what another does. */
-    const struct mu_config_warning *warnings;
+    const struct mu_diagnostic *warnings; /* Suspicious, or left out in LENIENT mode. */
     uint32_t warnings_count;
-    const struct mu_config_fault *faults; /* What STRICT would refuse. */
+    const struct mu_diagnostic *faults; /* What STRICT would refuse. */
     uint32_t faults_count;
 };
 

@@ -150,7 +150,7 @@ static bool
 has_fault(const struct mu_config *config, const char *names)
 {
     for (uint32_t i = 0; i < config->faults_count; i++) {
-        if (strcmp(config->faults[i].names, names) == 0) {
+        if (strcmp(config->faults[i].context, names) == 0) {
             return true;
         }
     }
@@ -171,10 +171,10 @@ mu_config_read_change(struct mu_arena *arena, const struct mu_doc *doc,
         return r;
     }
     for (uint32_t i = 0; i < config->faults_count; i++) {
-        const struct mu_config_fault *fault = &config->faults[i];
+        const struct mu_diagnostic *fault = &config->faults[i];
 
-        if (!has_fault(former, fault->names)) {
-            mu_errbuf_set(err, "%s: %s", fault->names, fault->reason);
+        if (!has_fault(former, fault->context)) {
+            mu_errbuf_set(err, "%s: %s", fault->context, fault->message);
             if (err) {
                 err->line = fault->line;
             }

@@ -9,6 +9,7 @@
  * values, and mu_config_read() looks at the result at the end. In LENIENT mode
  * what is wrong is left out, and a sentence is kept about it. */
 
+#include "base/diagnostic.h"
 #include "base/vec.h"
 #include "doc/doc.h"
 #include "model/config.h"
@@ -39,8 +40,8 @@ struct mu_config_reader {
     struct mu_index named_index; /* Id to 'named'. */
     MU_VEC(struct mu_config_named) named;
     MU_VEC(struct mu_config_node) nodes; /* Become config->nodes. */
-    MU_VEC(struct mu_config_warning) warnings;
-    MU_VEC(struct mu_config_fault) faults; /* What LENIENT has let pass. */
+    MU_VEC(struct mu_diagnostic) warnings;
+    MU_VEC(struct mu_diagnostic) faults; /* What LENIENT has let pass. */
     struct mu_index blocks_index; /* Id to 'blocks': sets used again by id-ref
                                      share what was read. */
     MU_VEC(struct mu_config_block) blocks;

@@ -153,11 +153,11 @@ warning_note(struct mu_config_reader *reader,
         const char *word;
         const char *name = name_find(object, &word);
 
-        *mu_vec_add(reader->arena, &reader->warnings) = (struct mu_config_warning){
-            .kind = mu_doc_is(object, "fencing-level") ? MU_CONFIG_WARNING_TOPOLOGY
-                                                       : MU_CONFIG_WARNING_OBJECT,
+        *mu_vec_add(reader->arena, &reader->warnings) = (struct mu_diagnostic){
+            .code = mu_doc_is(object, "fencing-level") ? MU_CODE_TOPOLOGY : MU_CODE_CONFIGURATION,
+            .severity = MU_SEVERITY_WARNING,
             .object = name ? mu_arena_strdup(reader->arena, name) : NULL,
-            .text = mu_text_make(reader->arena, "%s: %s", names, sentence),
+            .message = mu_text_make(reader->arena, "%s: %s", names, sentence),
             .line = mu_doc_line(element)};
     }
 }
@@ -170,9 +170,10 @@ fault_keep(struct mu_config_reader *reader,
 
     if (reader->faults.count < WARNINGS_COUNT_MAX) {
         (void)names_write(element, names, sizeof(names));
-        *mu_vec_add(reader->arena, &reader->faults) = (struct mu_config_fault){
-            .names = mu_arena_strdup(reader->arena, names),
-            .reason = mu_arena_strdup(reader->arena, sentence),
+        *mu_vec_add(reader->arena, &reader->faults) = (struct mu_diagnostic){
+            .code = MU_CODE_VALUE,
+            .context = mu_arena_strdup(reader->arena, names),
+            .message = mu_arena_strdup(reader->arena, sentence),
             .line = mu_doc_line(element)};
     }
 }

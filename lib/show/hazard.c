@@ -281,57 +281,61 @@ fencing_of(const struct mu_leases *leases, const struct mu_state_node *node, con
     return (struct fencing){MU_CONFIG_NONE, devices, NULL};
 }
 
-typedef MU_VEC(struct mu_hazard) hazard_vec;
-
 static void
 node_add(const struct mu_sight *sight, const struct mu_leases *leases,
-         const struct mu_state_node *node, struct mu_arena *arena, hazard_vec *list)
+         const struct mu_state_node *node, struct mu_arena *arena, struct mu_diagnostics *list)
 {
     const struct mu_audit_fault fault = fault_of(sight, node, arena);
     const struct fencing fencing = fencing_of(leases, node, fault.fencing, arena);
     /* Devices start with the cluster; a lack of any has its own problem. */
     bool are_devices_due = sight->is_idle && sight->is_quorate && sight->plan &&
                            !sight->plan->lacks_fence_device;
-    struct mu_hazard lease = {0};
+    struct mu_diagnostic lease = {0};
 
     if (fencing.covered != MU_CONFIG_NONE && sight->is_quorate) {
         lease = mu_self_fencing_check_node(leases, fencing.covered, !fencing.fault, arena);
     } else if (node->is_remote && node->executor_id != 0) {
         lease = mu_self_fencing_check_remote(node, arena);
     }
-    if (lease.text) {
+    if (lease.message) {
         *mu_vec_add(arena, list) = lease;
     }
     if (are_devices_due && fencing.fault && (fencing.device || fencing.covered == MU_CONFIG_NONE)) {
-        *mu_vec_add(arena, list) = (struct mu_hazard){
-            .what = "fencing",
+        *mu_vec_add(arena, list) = (struct mu_diagnostic){
+            .code = MU_CODE_FENCING,
+            .severity = MU_SEVERITY_WARNING,
+            .object = "fencing",
             .node = fault.node,
-            .text = mu_text_make(arena, "%s cannot currently be fenced: %s", fault.node,
-                                 fault.fencing),
-            .remedy = fault.fencing == no_device && !leases
-                          ? "if the node fails, its resources will not be recovered; add a fence "
-                            "device for it, or run: muster configure property self-fencing=true"
-                      : fault.fencing == no_device && !mu_state_is_voter(node)
-                          ? "if the node fails, its resources will not be recovered; add a fence "
-                            "device for it, or give it a watchdog"
-                          : "if the node fails, its resources will not be recovered; for "
-                            "details, run: muster fence check"};
+            .message = mu_text_make(arena, "%s cannot currently be fenced: %s", fault.node,
+                                    fault.fencing),
+            .remedies.advice = fault.fencing == no_device && !leases
+                                   ? "if the node fails, its resources will not be recovered; add a fence "
+                                     "device for it, or run: muster configure property self-fencing=true"
+                               : fault.fencing == no_device && !mu_state_is_voter(node)
+                                   ? "if the node fails, its resources will not be recovered; add a fence "
+                                     "device for it, or give it a watchdog"
+                                   : "if the node fails, its resources will not be recovered; for "
+                                     "details, run: muster fence check"};
     } else if (are_devices_due && fencing.device) {
-        *mu_vec_add(arena, list) = (struct mu_hazard){
-            .what = "fencing",
+        *mu_vec_add(arena, list) = (struct mu_diagnostic){
+            .code = MU_CODE_FENCING,
+            .severity = MU_SEVERITY_WARNING,
+            .object = "fencing",
             .node = fault.node,
-            .text = mu_text_make(arena, "%s can currently be fenced only by lease: %s", fault.node,
-                                 fencing.device),
-            .remedy = "for details, run: muster fence check"};
+            .message = mu_text_make(arena, "%s can currently be fenced only by lease: %s", fault.node,
+                                    fencing.device),
+            .remedies.advice = "for details, run: muster fence check"};
     }
     if (fault.disk) {
-        *mu_vec_add(arena, list) = (struct mu_hazard){
-            .what = "state disk",
+        *mu_vec_add(arena, list) = (struct mu_diagnostic){
+            .code = MU_CODE_NODE,
+            .severity = MU_SEVERITY_WARNING,
+            .object = "state disk",
             .node = fault.node,
-            .text = mu_text_make(arena, "%s cannot write to its state directory: %s", fault.node,
-                                 fault.disk),
-            .remedy = "configuration changes might be rejected; free up space on the "
-                      "file system of the state directory, or repair that file system"};
+            .message = mu_text_make(arena, "%s cannot write to its state directory: %s", fault.node,
+                                    fault.disk),
+            .remedies.advice = "configuration changes might be rejected; free up space on the "
+                               "file system of the state directory, or repair that file system"};
     }
 }
 
@@ -344,7 +348,7 @@ field_is(const json_t *object, const char *name, const char *text)
 /* Adds one hazard for the failures of a node in drills, or one for its warnings. */
 static void
 drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_arena *arena,
-          hazard_vec *list)
+          struct mu_diagnostics *list)
 {
     enum { NAMES_MAX = 4 };
     struct mu_text_buffer names;
@@ -364,17 +368,18 @@ drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_ar
         mu_text_buffer_add(&names, " and %zu more", count - NAMES_MAX);
     }
     if (count > 0) {
-        *mu_vec_add(arena, list) = (struct mu_hazard){
-            .what = is_failed ? "drill" : "drill warning",
+        *mu_vec_add(arena, list) = (struct mu_diagnostic){
+            .code = MU_CODE_DRILL,
+            .object = is_failed ? "drill" : "drill warning",
             .node = node,
-            .text = mu_text_make(arena, "%s %s take over %s", node,
-                                 is_failed ? "cannot" : "might not correctly", names.data),
-            .remedy = mu_text_make(arena, "for details, and after a fix, run: muster drill %s", node),
-            .is_intended = !is_failed};
+            .message = mu_text_make(arena, "%s %s take over %s", node,
+                                    is_failed ? "cannot" : "might not correctly", names.data),
+            .remedies.advice = mu_text_make(arena, "for details, and after a fix, run: muster drill %s", node),
+            .severity = is_failed ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE};
     }
 }
 
-struct mu_hazard_list
+struct mu_diagnostics
 mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
 {
     const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
@@ -382,27 +387,27 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
     const struct mu_leases *leases = mu_hazard_make_leases(sight, arena);
     const struct mu_leases_absences missing =
         leases ? mu_leases_list_absences(leases, arena) : (struct mu_leases_absences){0};
-    hazard_vec list = {0};
+    struct mu_diagnostics list = {.arena = arena};
 
     if (unvoted) {
-        *mu_vec_add(arena, &list) = (struct mu_hazard){
-            .what = "quorum device",
-            .text = mu_text_make(arena, "the quorum device%s%s is not voting for %s",
-                                 votes->device.host ? " " : "",
-                                 votes->device.host ? votes->device.host : "", unvoted),
-            .remedy = "check corosync-qnetd on the quorum server and corosync-qdevice on "
-                      "the nodes; after \"muster cluster force-start\", the quorum "
-                      "device has no votes until all nodes have rejoined; for details, "
-                      "run: corosync-qdevice-tool -s"};
+        *mu_vec_add(arena, &list) = (struct mu_diagnostic){
+            .code = MU_CODE_QUORUM,
+            .severity = MU_SEVERITY_WARNING,
+            .object = "quorum device",
+            .message = mu_text_make(arena, "the quorum device%s%s is not voting for %s",
+                                    votes->device.host ? " " : "",
+                                    votes->device.host ? votes->device.host : "", unvoted),
+            .remedies.advice = "check corosync-qnetd on the quorum server and corosync-qdevice on "
+                               "the nodes; after \"muster cluster force-start\", the quorum "
+                               "device has no votes until all nodes have rejoined; for details, "
+                               "run: corosync-qdevice-tool -s"};
     }
     for (uint32_t i = 0; i < missing.count; i++) {
         const struct mu_leases_absence *one = &missing.items[i];
 
-        *mu_vec_add(arena, &list) = (struct mu_hazard){.what = one->title,
-                                                       .node = one->node,
-                                                       .text = one->text,
-                                                       .remedy = one->remedy,
-                                                       .is_of_lease = true};
+        *mu_vec_add(arena, &list) = (struct mu_diagnostic){
+            .code = MU_CODE_SELF_FENCING, .severity = MU_SEVERITY_WARNING, .object = one->title,
+            .node = one->node, .message = one->text, .remedies.advice = one->remedy};
     }
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         const json_t *findings = json_object_get(sight->readings.drill, "findings");
@@ -411,7 +416,7 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
         drill_add(findings, sight->state->nodes[i].name, true, arena, &list);
         drill_add(findings, sight->state->nodes[i].name, false, arena, &list);
     }
-    return (struct mu_hazard_list){list.items, (uint32_t)list.count};
+    return list;
 }
 
 json_t *

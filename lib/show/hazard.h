@@ -8,29 +8,16 @@
  * The daemon and the tools get the facts for an audit from the same JSON, so
  * they reach the same verdict. muster-api(7) describes that JSON. */
 
+#include "base/diagnostic.h"
 #include "show/sight.h"
 #include "whatif/audit.h"
-
-struct mu_hazard {
-    const char *what; /* "quorum device", "fencing", "state disk", "self-fencing", ... */
-    const char *node; /* Or null. */
-    const char *text;
-    const char *remedy;
-    bool is_of_lease; /* Of self-fencing; it also appears for a moment while nodes are armed. */
-    bool is_intended; /* Worth knowing, but nothing is wrong. */
-};
-
-struct mu_hazard_list {
-    const struct mu_hazard *items;
-    uint32_t count;
-};
 
 /* Returns the leases on 'arena'; null if self-fencing is off, or without a snapshot. */
 const struct mu_leases *mu_hazard_make_leases(const struct mu_sight *sight,
                                               struct mu_arena *arena);
 
 /* Returns the present hazards, on 'arena'. */
-struct mu_hazard_list mu_hazard_list(const struct mu_sight *sight,
+struct mu_diagnostics mu_hazard_list(const struct mu_sight *sight,
                                      struct mu_arena *arena);
 
 /* Returns a new object with the fields "votes", "quorum_device", "faults" and, after a drill,

@@ -10,11 +10,11 @@
 struct report {
     const struct mu_sight *sight;
     struct mu_arena *arena;
-    MU_VEC(struct mu_problem) problems;
+    struct mu_diagnostics problems;
 };
 
 static void
-add(struct report *report, const struct mu_problem *problem)
+add(struct report *report, const struct mu_diagnostic *problem)
 {
     *mu_vec_add(report->arena, &report->problems) = *problem;
 }
@@ -32,21 +32,21 @@ add_jobs(struct report *report)
             continue;
         }
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_NOTICE,
-                .what = "jobs",
-                .text = mu_text_make(report->arena,
-                                     "job %" PRIu64 " (%s) was lost when "
-                                     "its node failed",
-                                     job->id, job->name),
-                .next = job->is_once
-                            ? "the job might have partly completed and cannot be retried; submit "
-                              "a new job if needed; this notice ends after a day"
-                            : "the job is not retried automatically, because it might have "
-                              "partly completed; this notice ends after a day",
-                .clear = job->is_once
-                             ? NULL
-                             : mu_text_make(report->arena, "muster job retry %" PRIu64, job->id),
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_NOTICE,
+                .object = "jobs",
+                .message = mu_text_make(report->arena,
+                                        "job %" PRIu64 " (%s) was lost when "
+                                        "its node failed",
+                                        job->id, job->name),
+                .detail = job->is_once
+                              ? "the job might have partly completed and cannot be retried; submit "
+                                "a new job if needed; this notice ends after a day"
+                              : "the job is not retried automatically, because it might have "
+                                "partly completed; this notice ends after a day",
+                .remedies.command = job->is_once
+                                        ? NULL
+                                        : mu_text_make(report->arena, "muster job retry %" PRIu64, job->id),
                 .since_ms = job->ended_ms});
     }
 }
@@ -59,31 +59,31 @@ add_schedule(struct report *report, const struct mu_schedule_health *one)
 
     if (one->overdue) {
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_WARNING,
-                .what = one->resource,
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_WARNING,
+                .object = one->resource,
                 .node = one->node,
-                .text = mu_text_make(arena, "schedule is overdue: %s", one->overdue),
-                .next = one->job ? mu_text_make(arena, "for the cause, run: muster job show %" PRIu64,
-                                                one->job)
-                                 : mu_text_make(arena, "for the cause, run: muster why %s",
-                                                one->resource),
+                .message = mu_text_make(arena, "schedule is overdue: %s", one->overdue),
+                .detail = one->job ? mu_text_make(arena, "for the cause, run: muster job show %" PRIu64,
+                                                  one->job)
+                                   : mu_text_make(arena, "for the cause, run: muster why %s",
+                                                  one->resource),
                 .since_ms = one->since_ms});
     }
     if (one->is_enabled && (series->last_outcome == MU_JOB_OUTCOME_FAILED ||
                             series->last_outcome == MU_JOB_OUTCOME_LOST)) {
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_NOTICE,
-                .what = one->resource,
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_NOTICE,
+                .object = one->resource,
                 .node = one->node,
-                .text = mu_text_make(arena, "the last run %s",
-                                     series->last_outcome == MU_JOB_OUTCOME_LOST
-                                         ? "was lost in a node failure"
-                                         : "failed"),
-                .next = mu_text_make(arena, "for details, run: muster job show %" PRIu64,
-                                     series->last_job),
-                .clear = mu_text_make(arena, "muster schedule run %s", one->resource),
+                .message = mu_text_make(arena, "the last run %s",
+                                        series->last_outcome == MU_JOB_OUTCOME_LOST
+                                            ? "was lost in a node failure"
+                                            : "failed"),
+                .detail = mu_text_make(arena, "for details, run: muster job show %" PRIu64,
+                                       series->last_job),
+                .remedies.command = mu_text_make(arena, "muster schedule run %s", one->resource),
                 .since_ms = series->last_ended_ms});
     }
 }
@@ -99,12 +99,12 @@ add_schedules(struct report *report)
     }
 }
 
-struct mu_job_problems
+struct mu_diagnostics
 mu_job_problems_list(const struct mu_sight *sight, struct mu_arena *arena)
 {
-    struct report report = {.sight = sight, .arena = arena};
+    struct report report = {.sight = sight, .arena = arena, .problems.arena = arena};
 
     add_jobs(&report);
     add_schedules(&report);
-    return (struct mu_job_problems){report.problems.items, report.problems.count};
+    return report.problems;
 }

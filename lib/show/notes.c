@@ -535,7 +535,7 @@ compare_fences(struct pass *pass)
 static void
 compare_pause(struct pass *pass)
 {
-    const char *pause = mu_show_remote_check_pause(pass->state, pass->arena).text;
+    const char *pause = mu_show_remote_check_pause(pass->state, pass->arena).message;
     const struct link link =
         link_make(NULL, "fp%" PRIu64 ".%" PRIu64, pass->state->view, pass->state->version);
 

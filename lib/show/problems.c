@@ -18,6 +18,7 @@
 #include "replica/fence.h"
 #include "replica/fence_lease.h"
 #include "replica/safety.h"
+#include "show/diagnostic.h"
 #include "show/hazard.h"
 #include "show/history_index.h"
 #include "show/job_problems.h"
@@ -38,7 +39,7 @@ struct report {
     const char *wait;       /* What placed instances wait for, or null; see remedy_of(). */
     bool lacks_fencing;     /* Fencing is enabled, and nothing can fence. */
     bool is_paused;         /* Fencing of remote nodes. */
-    json_t *problems;
+    struct mu_diagnostics problems;
     bool is_degraded;
     bool has_error;
 };
@@ -50,20 +51,24 @@ clean(const struct report *report, const char *text)
 }
 
 static void
-add(struct report *report, const struct mu_problem *problem)
+add(struct report *report, const struct mu_diagnostic *problem)
 {
-    static const char *const words[] = {"error", "warning", "notice"};
+    struct mu_diagnostic *copy = mu_vec_add(report->arena, &report->problems);
 
-    report->is_degraded = report->is_degraded || problem->severity != MU_PROBLEM_NOTICE;
-    report->has_error = report->has_error || problem->severity == MU_PROBLEM_ERROR;
-    (void)json_array_append_new(
-        report->problems,
-        json_pack(
-            "{s:s, s:s?, s:s, s:s, s:s?, s:s?, s:s*, s:o}", "what", problem->what,
-            "node", problem->node, "severity", words[problem->severity], "text",
-            clean(report, mu_phrase_translate(report->arena, problem->text)),
-            "next", clean(report, problem->next), "clear", problem->clear,
-            "remedy", problem->remedy, "since", mu_show_time(problem->since_ms)));
+    report->is_degraded = report->is_degraded || problem->severity != MU_SEVERITY_NOTICE;
+    report->has_error = report->has_error || problem->severity == MU_SEVERITY_ERROR;
+    *copy = *problem;
+    copy->message = clean(report, mu_phrase_translate(report->arena, problem->message));
+    copy->detail = clean(report, problem->detail);
+    copy->remedies.advice = clean(report, problem->remedies.advice);
+}
+
+static void
+add_all(struct report *report, struct mu_diagnostics list)
+{
+    for (size_t i = 0; i < list.count; i++) {
+        add(report, &list.items[i]);
+    }
 }
 
 /* Returns the awaited nodes that run Corosync without musterd, or null. */
@@ -97,9 +102,10 @@ add_waiting(struct report *report)
                                           "directory";
 
     add(report,
-        &(struct mu_problem){
-            .what = "cluster",
-            .text =
+        &(struct mu_diagnostic){
+            .code = MU_CODE_QUORUM,
+            .object = "cluster",
+            .message =
                 mu_text_make(report->arena,
                              "waiting for %s; a missing node might be "
                              "running resources or have a newer "
@@ -108,38 +114,38 @@ add_waiting(struct report *report)
                              sight->snapshot ? "; this status shows the stored "
                                                "configuration"
                                              : ""),
-            .next = daemonless
-                        ? mu_text_make(report->arena,
-                                       "Corosync is running on %s, but musterd "
-                                       "is not; start musterd there, or power "
-                                       "off the missing nodes and run: muster "
-                                       "cluster force-start",
-                                       daemonless)
-                        : "the cluster starts when enough nodes have joined; "
-                          "if the missing nodes are powered off and will stay "
-                          "off, run: muster cluster force-start",
-            .clear = daemonless ? "muster cluster start --all"
-                                : "muster cluster force-start   (only if you have verified "
-                                  "that the missing nodes are powered off)"});
+            .detail = daemonless
+                          ? mu_text_make(report->arena,
+                                         "Corosync is running on %s, but musterd "
+                                         "is not; start musterd there, or power "
+                                         "off the missing nodes and run: muster "
+                                         "cluster force-start",
+                                         daemonless)
+                          : "the cluster starts when enough nodes have joined; "
+                            "if the missing nodes are powered off and will stay "
+                            "off, run: muster cluster force-start",
+            .remedies.command = daemonless ? "muster cluster start --all"
+                                           : "muster cluster force-start   (only if you have verified "
+                                             "that the missing nodes are powered off)"});
 }
 
 static void
 add_unsupported(struct report *report)
 {
     add(report,
-        &(struct mu_problem){
-            .what = "cluster",
-            .text = mu_text_make(report->arena,
-                                 "this node cannot join: musterd on %s is "
-                                 "older than release 0.3; the resources on "
-                                 "this node are not managed",
-                                 report->sight->unsupported),
-            .next = "either install 0.3 on this node, restart musterd, and "
-                    "upgrade all nodes to 0.3 first, then to this version; or "
-                    "restart all nodes with this version in maintenance mode, "
-                    "which leaves the resources running; stopping musterd on "
-                    "this node can get the node fenced; see ROLLING UPGRADE in "
-                    "muster-setup(7)"});
+        &(struct mu_diagnostic){
+            .object = "cluster",
+            .message = mu_text_make(report->arena,
+                                    "this node cannot join: musterd on %s is "
+                                    "older than release 0.3; the resources on "
+                                    "this node are not managed",
+                                    report->sight->unsupported),
+            .detail = "either install 0.3 on this node, restart musterd, and "
+                      "upgrade all nodes to 0.3 first, then to this version; or "
+                      "restart all nodes with this version in maintenance mode, "
+                      "which leaves the resources running; stopping musterd on "
+                      "this node can get the node fenced; see ROLLING UPGRADE in "
+                      "muster-setup(7)"});
 }
 
 /* A notice, because no command could clear a warning. */
@@ -153,18 +159,19 @@ add_splits(struct report *report)
 
         if (sight->wall_ms - split->wall_ms < SPLIT_SHOWN_MS) {
             add(report,
-                &(struct mu_problem){
-                    .severity = MU_PROBLEM_NOTICE,
-                    .what = "split brain",
+                &(struct mu_diagnostic){
+                    .severity = MU_SEVERITY_NOTICE,
+                    .code = MU_CODE_SPLIT_BRAIN,
+                    .object = "split brain",
                     .node = mu_show_node(sight->state, split->node_id),
-                    .text = "the node was assumed to be off, but kept running with "
-                            "quorum; resources might have run on two nodes at "
-                            "once",
-                    .next = "check the data of each resource, then reboot the "
-                            "node; if the node rejoins with a conflicting "
-                            "configuration, that configuration is saved as a "
-                            "revision but not applied; see SPLIT BRAIN in "
-                            "muster-recovery(7)",
+                    .message = "the node was assumed to be off, but kept running with "
+                               "quorum; resources might have run on two nodes at "
+                               "once",
+                    .detail = "check the data of each resource, then reboot the "
+                              "node; if the node rejoins with a conflicting "
+                              "configuration, that configuration is saved as a "
+                              "revision but not applied; see SPLIT BRAIN in "
+                              "muster-recovery(7)",
                     .since_ms = split->wall_ms});
         }
     }
@@ -181,10 +188,11 @@ add_changes(struct report *report)
     if (proposal->is_present && !proposal->is_jobs &&
         state->wall_ms - proposal->author.wall_ms >= CHANGE_SLOW_MS) {
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_WARNING,
-                .what = "configuration",
-                .text =
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_WARNING,
+                .code = MU_CODE_CONFIGURATION,
+                .object = "configuration",
+                .message =
                     mu_text_make(report->arena,
                                  "a change by %s %s and is blocking other "
                                  "changes: %s",
@@ -194,9 +202,9 @@ add_changes(struct report *report)
                                  *proposal->refusal
                                      ? proposal->refusal
                                      : "too few nodes have stored the change"),
-                .next = "the change completes when enough nodes can write to "
-                        "their state directories; check the musterd log on "
-                        "each node",
+                .detail = "the change completes when enough nodes can write to "
+                          "their state directories; check the musterd log on "
+                          "each node",
                 .since_ms = proposal->author.wall_ms});
     }
     if (kept) {
@@ -204,19 +212,20 @@ add_changes(struct report *report)
                                         kept->admin_epoch, kept->config_epoch);
 
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_NOTICE,
-                .what = "configuration",
-                .text = mu_text_make(report->arena,
-                                     "%s rejoined with conflicting "
-                                     "configuration changes; they are kept as "
-                                     "revision %s and not applied",
-                                     kept->author.node, name),
-                .next = mu_text_make(report->arena,
-                                     "see ONE NODE LEFT in muster-recovery(7); "
-                                     "to compare, run: muster diff %s; to "
-                                     "apply, run: muster rollback %s",
-                                     name, name),
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_NOTICE,
+                .code = MU_CODE_CONFIGURATION,
+                .object = "configuration",
+                .message = mu_text_make(report->arena,
+                                        "%s rejoined with conflicting "
+                                        "configuration changes; they are kept as "
+                                        "revision %s and not applied",
+                                        kept->author.node, name),
+                .detail = mu_text_make(report->arena,
+                                       "see ONE NODE LEFT in muster-recovery(7); "
+                                       "to compare, run: muster diff %s; to "
+                                       "apply, run: muster rollback %s",
+                                       name, name),
                 .since_ms = kept->author.wall_ms});
     }
 }
@@ -226,11 +235,11 @@ static void
 add_pause(struct report *report)
 {
     if (report->sight->state && report->sight->is_quorate) {
-        const struct mu_problem problem =
+        const struct mu_diagnostic problem =
             mu_show_remote_check_pause(report->sight->state, report->arena);
 
-        report->is_paused = problem.text != NULL;
-        if (problem.text) {
+        report->is_paused = problem.message != NULL;
+        if (problem.message) {
             add(report, &problem);
         }
     }
@@ -242,24 +251,24 @@ add_cluster(struct report *report)
     const struct mu_sight *sight = report->sight;
 
     if (sight->trouble) {
-        add(report, &(struct mu_problem){.what = "daemon",
-                                      .text = sight->trouble,
-                                      .next = "musterd resumes automatically "
-                                              "when the cause is fixed"});
+        add(report, &(struct mu_diagnostic){.object = "daemon",
+                                      .message = sight->trouble,
+                                      .detail = "musterd resumes automatically "
+                                                "when the cause is fixed"});
         return;
     }
     if (sight->phase != MU_CORE_ACTIVE) {
         add(report,
-            &(struct mu_problem){
-                .what = "daemon",
-                .text = sight->phase == MU_CORE_SYNCING
-                            ? "this node is synchronizing the cluster state"
-                        : sight->phase == MU_CORE_ENDED
-                            ? "musterd is shutting down"
-                        : sight->phase == MU_CORE_OFFLINE
-                            ? "this node is not connected to Corosync"
-                            : "this node is waiting to join the cluster",
-                .next =
+            &(struct mu_diagnostic){
+                .object = "daemon",
+                .message = sight->phase == MU_CORE_SYNCING
+                               ? "this node is synchronizing the cluster state"
+                           : sight->phase == MU_CORE_ENDED
+                               ? "musterd is shutting down"
+                           : sight->phase == MU_CORE_OFFLINE
+                               ? "this node is not connected to Corosync"
+                               : "this node is waiting to join the cluster",
+                .detail =
                     "this normally takes a few seconds; if it persists, run: "
                     "corosync-cfgtool -s"});
         return;
@@ -269,28 +278,29 @@ add_cluster(struct report *report)
         uint32_t all = sight->state ? mu_state_count_voters(sight->state) : 0;
 
         add(report,
-            &(struct mu_problem){
-                .what = "quorum",
-                .text =
+            &(struct mu_diagnostic){
+                .code = MU_CODE_QUORUM,
+                .object = "quorum",
+                .message =
                     mu_text_make(report->arena,
                                  "this partition has no quorum: it "
                                  "contains %" PRIu32 " of %" PRIu32 " nodes",
                                  count, all),
-                .next = "bring more nodes online; until then, no-quorum-policy "
-                        "determines which resources run; if the missing nodes "
-                        "are powered off, run: muster cluster force-start"});
+                .detail = "bring more nodes online; until then, no-quorum-policy "
+                          "determines which resources run; if the missing nodes "
+                          "are powered off, run: muster cluster force-start"});
     }
     if (sight->is_deaf) {
         add(report,
-            &(struct mu_problem){
-                .what = "corosync",
-                .text = "Corosync is not delivering messages on this node; the "
-                        "other nodes might have formed a cluster without this "
-                        "node; no new operations start on this node",
-                .next = "musterd resumes automatically when Corosync recovers; "
-                        "check Corosync with: systemctl status corosync; for "
-                        "the current state, run \"muster status\" on another "
-                        "node"});
+            &(struct mu_diagnostic){
+                .object = "corosync",
+                .message = "Corosync is not delivering messages on this node; the "
+                           "other nodes might have formed a cluster without this "
+                           "node; no new operations start on this node",
+                .detail = "musterd resumes automatically when Corosync recovers; "
+                          "check Corosync with: systemctl status corosync; for "
+                          "the current state, run \"muster status\" on another "
+                          "node"});
     }
 }
 
@@ -320,33 +330,33 @@ add_unclean(struct report *report, const struct mu_state_node *node)
     }
     cause = fence ? fence->cause : "";
     add(report,
-        &(struct mu_problem){
-            .severity = MU_PROBLEM_ERROR,
-            .what = node->name,
-            .text = mu_state_find_member(state, node->id)
-                        ? mu_text_make(report->arena,
-                                       "unclean: the node is online, but must be fenced%s%s",
-                                       *cause ? "; cause: " : "", cause)
-                    : takeover
-                        ? mu_text_make(report->arena,
-                                       "unclean: the cluster is split; %s; do not use clearstate "
-                                       "unless you have powered it off since",
-                                       takeover)
-                        : "unclean: the node was lost, and its resources might "
-                          "still be "
-                          "running",
-            .next = state->config && !state->config->options.fencing_enabled
-                        ? "fencing is disabled, so its resources are recovered "
-                          "at once and might run on two nodes"
-                    : fence && fence->rounds > 0
-                        ? "fencing has failed and is being retried; its resources are "
-                          "recovered when fencing succeeds"
-                    : fence
-                        ? fencing_progress(report, node)
-                        : "its resources are recovered when it is fenced or "
-                          "confirmed off",
-            .clear = mu_show_remote_confirmation(report->sight, node->id, report->arena),
-            .remedy = takeover || mu_state_find_member(state, node->id) ? NULL : "clearstate",
+        &(struct mu_diagnostic){
+            .severity = MU_SEVERITY_ERROR,
+            .object = node->name,
+            .message = mu_state_find_member(state, node->id)
+                           ? mu_text_make(report->arena,
+                                          "unclean: the node is online, but must be fenced%s%s",
+                                          *cause ? "; cause: " : "", cause)
+                       : takeover
+                           ? mu_text_make(report->arena,
+                                          "unclean: the cluster is split; %s; do not use clearstate "
+                                          "unless you have powered it off since",
+                                          takeover)
+                           : "unclean: the node was lost, and its resources might "
+                             "still be "
+                             "running",
+            .detail = state->config && !state->config->options.fencing_enabled
+                          ? "fencing is disabled, so its resources are recovered "
+                            "at once and might run on two nodes"
+                      : fence && fence->rounds > 0
+                          ? "fencing has failed and is being retried; its resources are "
+                            "recovered when fencing succeeds"
+                      : fence
+                          ? fencing_progress(report, node)
+                          : "its resources are recovered when it is fenced or "
+                            "confirmed off",
+            .remedies.command = mu_show_remote_confirmation(report->sight, node->id, report->arena),
+            .remedies.action = takeover || mu_state_find_member(state, node->id) ? NULL : "clearstate",
             .since_ms = node->since_ms});
 }
 
@@ -408,15 +418,15 @@ add_pending_request(struct report *report, const struct mu_state_node *node)
         return;
     }
     add(report,
-        &(struct mu_problem){
-            .severity = MU_PROBLEM_NOTICE,
-            .what = node->name,
-            .text = "fencing was requested, but no fence device is configured",
-            .next = "the node is fenced as soon as you add a fence device or set "
-                    "self-fencing=true, unless you withdraw the fencing request",
-            .clear = mu_text_make(report->arena,
-                                  "muster node status-attr %s delete terminate",
-                                  node->name)});
+        &(struct mu_diagnostic){
+            .severity = MU_SEVERITY_NOTICE,
+            .object = node->name,
+            .message = "fencing was requested, but no fence device is configured",
+            .detail = "the node is fenced as soon as you add a fence device or set "
+                      "self-fencing=true, unless you withdraw the fencing request",
+            .remedies.command = mu_text_make(report->arena,
+                                             "muster node status-attr %s delete terminate",
+                                             node->name)});
 }
 
 static void
@@ -425,12 +435,12 @@ add_reset(struct report *report, const struct mu_state_node *node)
     const char *cause = attribute_of(node, MU_LEASE_ATTRIBUTE_RESET);
 
     if (cause && *cause && report->sight->wall_ms - node->since_ms < RESET_SHOWN_MS) {
-        add(report, &(struct mu_problem){
-                        .severity = MU_PROBLEM_NOTICE,
-                        .what = node->name,
-                        .text = mu_text_make(report->arena, "the node reset itself: %s", cause),
-                        .next = "no action is needed if the cause is gone; this notice is shown "
-                                "for a day, or until the node reboots"});
+        add(report, &(struct mu_diagnostic){
+                        .severity = MU_SEVERITY_NOTICE,
+                        .object = node->name,
+                        .message = mu_text_make(report->arena, "the node reset itself: %s", cause),
+                        .detail = "no action is needed if the cause is gone; this notice is shown "
+                                  "for a day, or until the node reboots"});
     }
 }
 
@@ -441,8 +451,8 @@ add_nodes(struct report *report)
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        struct mu_problem problem = {.severity = MU_PROBLEM_WARNING,
-                                  .what = node->name,
+        struct mu_diagnostic problem = {.severity = MU_SEVERITY_WARNING,
+                                  .object = node->name,
                                   .since_ms = node->since_ms};
 
         if (!mu_state_is_voter(node)) {
@@ -453,32 +463,32 @@ add_nodes(struct report *report)
             add_unclean(report, node);
             continue;
         case MU_NODE_STATE_UNKNOWN:
-            problem.text = mu_hazard_is_in_ring(report->sight, node->id)
-                               ? "Corosync is running, but musterd has not "
-                                 "joined since the cluster started"
-                               : "has not joined since the cluster started";
-            problem.next = unseen_next(report);
+            problem.message = mu_hazard_is_in_ring(report->sight, node->id)
+                                  ? "Corosync is running, but musterd has not "
+                                    "joined since the cluster started"
+                                  : "has not joined since the cluster started";
+            problem.detail = unseen_next(report);
             break;
         case MU_NODE_STATE_PENDING:
-            problem.text = "joining: synchronizing the cluster state";
+            problem.message = "joining: synchronizing the cluster state";
             if (mu_fence_late_ms(state, node->id) > 0) {
-                problem.text = "rejoined, but a pending fencing operation "
-                               "might still take effect";
-                problem.next = "the node can run resources in a few seconds";
+                problem.message = "rejoined, but a pending fencing operation "
+                                  "might still take effect";
+                problem.detail = "the node can run resources in a few seconds";
             }
             break;
         case MU_NODE_STATE_LOST_GRACE:
-            problem.text = "musterd is not responding; the node's resources "
-                           "keep running";
-            problem.next = lost_next(node);
+            problem.message = "musterd is not responding; the node's resources "
+                              "keep running";
+            problem.detail = lost_next(node);
             break;
         case MU_NODE_STATE_DOWN:
-            problem.text = node->was_fenced ? "offline: fenced or confirmed off"
-                                            : "offline: shut down cleanly";
-            problem.next = node->was_fenced
-                               ? "if the node is powered off, boot it; it rejoins when musterd "
-                                 "is started on it"
-                               : "the node rejoins when musterd is started on it";
+            problem.message = node->was_fenced ? "offline: fenced or confirmed off"
+                                               : "offline: shut down cleanly";
+            problem.detail = node->was_fenced
+                                 ? "if the node is powered off, boot it; it rejoins when musterd "
+                                   "is started on it"
+                                 : "the node rejoins when musterd is started on it";
             break;
         case MU_NODE_STATE_LEAVING:
         case MU_NODE_STATE_ACTIVE:
@@ -487,9 +497,9 @@ add_nodes(struct report *report)
             continue;
         }
         if (node->id == report->sight->outdated_id) {
-            problem.text = "cannot join: its version of musterd is too old for "
-                           "this cluster";
-            problem.next = "upgrade Muster on that node; see ROLLING UPGRADE in muster-setup(7)";
+            problem.message = "cannot join: its version of musterd is too old for "
+                              "this cluster";
+            problem.detail = "upgrade Muster on that node; see ROLLING UPGRADE in muster-setup(7)";
         }
         add(report, &problem);
     }
@@ -506,14 +516,14 @@ add_remote_nodes(struct report *report)
         const struct mu_status_node *named = &report->sight->snapshot->status->nodes[i];
         const struct mu_state_node *node =
             named->is_remote ? mu_state_find_node_by_name(state, named->name) : NULL;
-        struct mu_problem problem;
+        struct mu_diagnostic problem;
 
         if (!node) {
             continue;
         }
         problem = mu_show_remote_check(report->sight, node, report->is_paused,
                                        fencing[node - state->nodes], report->arena);
-        if (problem.text) {
+        if (problem.message) {
             add(report, &problem);
         }
         if (node->executor_id != 0) {
@@ -572,23 +582,24 @@ add_fencing(struct report *report)
             continue;
         }
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_ERROR,
-                .what = "fencing",
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_ERROR,
+                .code = MU_CODE_FENCING,
+                .object = "fencing",
                 .node = target,
-                .text = mu_text_make(
+                .message = mu_text_make(
                     report->arena, "fencing (%s) of %s %s%s: %s",
                     one->action, target,
                     is_by_lease    ? "by lease failed"
                     : *one->device ? "failed with device "
                                    : "failed",
                     is_by_lease ? "" : one->device, one->reason),
-                .next = fencing_next(report, one, is_entry),
+                .detail = fencing_next(report, one, is_entry),
                 /* The problem of an unclean node has this command already. */
-                .clear = is_entry || node->state == MU_NODE_STATE_UNCLEAN
-                             ? NULL
-                             : mu_show_remote_confirmation(report->sight, one->target_id,
-                                                           report->arena),
+                .remedies.command = is_entry || node->state == MU_NODE_STATE_UNCLEAN
+                                        ? NULL
+                                        : mu_show_remote_confirmation(report->sight, one->target_id,
+                                                                      report->arena),
                 .since_ms = one->asked_wall_ms});
     }
 }
@@ -602,43 +613,16 @@ add_lost_tickets(struct report *report)
 
         if (ticket) {
             add(report,
-                &(struct mu_problem){
-                    .severity = MU_PROBLEM_ERROR,
-                    .what = one->id,
-                    .text = mu_text_make(report->arena,
-                                         "resource \"%s\" is active without ticket \"%s\", so "
-                                         "another site might run it too",
-                                         one->id, ticket),
-                    .next = "the cluster does not stop an unmanaged resource; stop it manually, "
-                            "or let the cluster manage it again"});
+                &(struct mu_diagnostic){
+                    .severity = MU_SEVERITY_ERROR,
+                    .object = one->id,
+                    .message = mu_text_make(report->arena,
+                                            "resource \"%s\" is active without ticket \"%s\", so "
+                                            "another site might run it too",
+                                            one->id, ticket),
+                    .detail = "the cluster does not stop an unmanaged resource; stop it manually, "
+                              "or let the cluster manage it again"});
         }
-    }
-}
-
-/* What would be missing at the next failover is fixed before it. */
-static void
-add_hazards(struct report *report)
-{
-    struct mu_hazard_list list = mu_hazard_list(report->sight, report->arena);
-
-    for (uint32_t i = 0; i < list.count; i++) {
-        add(report, &(struct mu_problem){
-                        .severity =
-                            list.items[i].is_intended ? MU_PROBLEM_NOTICE : MU_PROBLEM_WARNING,
-                        .what = list.items[i].what,
-                        .node = list.items[i].node,
-                        .text = list.items[i].text,
-                        .next = list.items[i].remedy});
-    }
-}
-
-static void
-add_jobs(struct report *report)
-{
-    const struct mu_job_problems list = mu_job_problems_list(report->sight, report->arena);
-
-    for (size_t i = 0; i < list.count; i++) {
-        add(report, &list.items[i]);
     }
 }
 
@@ -831,15 +815,15 @@ add_failure(struct report *report, const struct mu_state_history *failure)
     }
     if (node->state == MU_NODE_STATE_UNCLEAN && instance && instance->is_unknown) {
         /* A cleanup does not help: only fencing ends this state. */
-        add(report, &(struct mu_problem){
-                        .severity = MU_PROBLEM_ERROR,
-                        .what = failure->op.resource,
+        add(report, &(struct mu_diagnostic){
+                        .severity = MU_SEVERITY_ERROR,
+                        .object = failure->op.resource,
                         .node = node->name,
-                        .text = failure_text(node, failure, arena),
-                        .next = mu_text_make(arena,
-                                             "the resource might still be running; waiting for "
-                                             "the fencing of %s",
-                                             node->name),
+                        .message = failure_text(node, failure, arena),
+                        .detail = mu_text_make(arena,
+                                               "the resource might still be running; waiting for "
+                                               "the fencing of %s",
+                                               node->name),
                         .since_ms = failure->changed_ms});
         return;
     }
@@ -848,28 +832,28 @@ add_failure(struct report *report, const struct mu_state_history *failure)
               !(instance->pending && mu_names_is_among(instance->pending, "start promote")) &&
               !lacks_copy(report, failure->op.resource, node->name);
     add(report,
-        &(struct mu_problem){
+        &(struct mu_diagnostic){
             .severity = is_well || (instance && instance->is_disabled &&
                                     !instance->is_blocked)
-                            ? MU_PROBLEM_NOTICE
-                            : MU_PROBLEM_ERROR,
-            .what = failure->op.resource,
+                            ? MU_SEVERITY_NOTICE
+                            : MU_SEVERITY_ERROR,
+            .object = failure->op.resource,
             .node = node->name,
-            .text = failure_text(node, failure, arena),
-            .next = is_well ? mu_text_make(arena, "recovered: %s on %s",
-                                           instance->role == MU_ROLE_PROMOTED
-                                               ? "promoted"
-                                               : "running",
-                                           report->sight->snapshot->status
-                                               ->nodes[instance->nodes[0]]
-                                               .name)
-                    : instance && instance->is_blocked
-                        ? "blocked: the cluster takes no further action on the "
-                          "resource until you clean up the failure"
-                        : next_steps(report, failure),
-            .clear = mu_text_make(arena, "muster resource cleanup %s",
-                                  failure->op.resource),
-            .remedy = "cleanup",
+            .message = failure_text(node, failure, arena),
+            .detail = is_well ? mu_text_make(arena, "recovered: %s on %s",
+                                             instance->role == MU_ROLE_PROMOTED
+                                                 ? "promoted"
+                                                 : "running",
+                                             report->sight->snapshot->status
+                                                 ->nodes[instance->nodes[0]]
+                                                 .name)
+                      : instance && instance->is_blocked
+                          ? "blocked: the cluster takes no further action on the "
+                            "resource until you clean up the failure"
+                          : next_steps(report, failure),
+            .remedies.command = mu_text_make(arena, "muster resource cleanup %s",
+                                             failure->op.resource),
+            .remedies.action = "cleanup",
             .since_ms = failure->changed_ms});
 }
 
@@ -983,10 +967,10 @@ add_unplaced(struct report *report)
             continue;
         }
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_ERROR,
-                .what = one->name,
-                .text = mu_text_make(
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_ERROR,
+                .object = one->name,
+                .message = mu_text_make(
                     report->arena, "%s %s",
                     one->is_unknown         ? "unknown: its node is unclean;"
                     : one->is_blocked       ? "blocked:"
@@ -995,14 +979,14 @@ add_unplaced(struct report *report)
                                             : "not in its target state:",
                     one->reason ? one->reason
                                 : "the cluster takes no further action on the resource"),
-                .next = remedy_of(report, one),
-                .remedy = one->is_blocked         ? "cleanup"
+                .detail = remedy_of(report, one),
+                .remedies.action = one->is_blocked         ? "cleanup"
                           : report->lacks_fencing ? "add-fence-device"
                                                   : NULL,
-                .clear = one->is_blocked
-                             ? mu_text_make(report->arena, "muster resource cleanup %s",
-                                            one->resource)
-                             : NULL});
+                .remedies.command = one->is_blocked
+                                        ? mu_text_make(report->arena, "muster resource cleanup %s",
+                                                       one->resource)
+                                        : NULL});
     }
 }
 
@@ -1106,17 +1090,17 @@ add_vacant(struct report *report)
             const char *reasons = vacancy_reasons(report, one);
 
             add(report,
-                &(struct mu_problem){
-                    .severity = MU_PROBLEM_ERROR,
-                    .what = one->id,
-                    .text = mu_text_make(report->arena,
-                                         "no instance is promoted%s%s",
-                                         *reasons ? "; " : "", reasons),
-                    .next = mu_text_make(report->arena,
-                                         "the resource agent sets the "
-                                         "promotion scores; for details, "
-                                         "run: muster why %s",
-                                         one->id)});
+                &(struct mu_diagnostic){
+                    .severity = MU_SEVERITY_ERROR,
+                    .object = one->id,
+                    .message = mu_text_make(report->arena,
+                                            "no instance is promoted%s%s",
+                                            *reasons ? "; " : "", reasons),
+                    .detail = mu_text_make(report->arena,
+                                           "the resource agent sets the "
+                                           "promotion scores; for details, "
+                                           "run: muster why %s",
+                                           one->id)});
         }
     }
 }
@@ -1137,19 +1121,19 @@ add_held(struct report *report)
             continue;
         }
         add(report,
-            &(struct mu_problem){
-                .severity = MU_PROBLEM_ERROR,
-                .what = action->op.resource,
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_ERROR,
+                .object = action->op.resource,
                 .node = mu_show_node(state, action->node_id),
-                .text = mu_text_make(report->arena,
-                                     "%s is blocked by a safety check: "
-                                     "%s",
-                                     mu_plan_task_name(action->task), why.text),
-                .next = "the action waits until the node named in this problem "
-                        "reports the resource's state or is fenced; if the "
-                        "resource failed on that node, stop the resource "
-                        "manually and clean up the failure",
-                .clear =
+                .message = mu_text_make(report->arena,
+                                        "%s is blocked by a safety check: "
+                                        "%s",
+                                        mu_plan_task_name(action->task), why.text),
+                .detail = "the action waits until the node named in this problem "
+                          "reports the resource's state or is fenced; if the "
+                          "resource failed on that node, stop the resource "
+                          "manually and clean up the failure",
+                .remedies.command =
                     mu_text_make(report->arena, "muster resource cleanup %s",
                                  action->op.resource)});
     }
@@ -1162,21 +1146,23 @@ add_warnings(struct report *report)
     const struct mu_config *config = report->sight->state->config;
 
     for (uint32_t i = 0; i < config->faults_count; i++) {
-        add(report, &(struct mu_problem){
-                        .severity = MU_PROBLEM_WARNING,
-                        .what = "configuration",
-                        .text = mu_text_make(report->arena,
-                                             "%s is invalid in this version of "
-                                             "Muster: %s",
-                                             config->faults[i].names,
-                                             config->faults[i].reason),
-                        .next = "to correct the configuration, run: muster "
-                                "configure edit"});
+        add(report, &(struct mu_diagnostic){
+                        .severity = MU_SEVERITY_WARNING,
+                        .code = MU_CODE_CONFIGURATION,
+                        .object = "configuration",
+                        .message = mu_text_make(report->arena,
+                                                "%s is invalid in this version of "
+                                                "Muster: %s",
+                                                config->faults[i].context,
+                                                config->faults[i].message),
+                        .detail = "to correct the configuration, run: muster "
+                                  "configure edit"});
     }
     for (uint32_t i = 0; i < plan->warnings_count; i++) {
-        add(report, &(struct mu_problem){.severity = MU_PROBLEM_NOTICE,
-                                      .what = "configuration",
-                                      .text = plan->warnings[i]});
+        add(report, &(struct mu_diagnostic){.severity = MU_SEVERITY_NOTICE,
+                                      .code = MU_CODE_CONFIGURATION,
+                                      .object = "configuration",
+                                      .message = plan->warnings[i]});
     }
 }
 
@@ -1190,10 +1176,11 @@ add_outlook(struct report *report)
     if (!report->has_error && outlook && outlook->is_current && outlook->nodes > 1 &&
         outlook->lost_nodes > 0) {
         add(report,
-            &(struct mu_problem){.severity = MU_PROBLEM_NOTICE,
-                              .what = "resilience",
-                              .text = outlook->text,
-                              .next = "for details, run: muster audit"});
+            &(struct mu_diagnostic){.severity = MU_SEVERITY_NOTICE,
+                              .code = MU_CODE_TOLERANCE,
+                              .object = "resilience",
+                              .message = outlook->text,
+                              .detail = "for details, run: muster audit"});
     }
 }
 
@@ -1202,10 +1189,10 @@ static void
 add_notice(struct report *report, const char *what, const json_t *notice)
 {
     if (notice) {
-        add(report, &(struct mu_problem){.severity = MU_PROBLEM_NOTICE,
-                                      .what = what,
-                                      .text = json_string_value(json_object_get(notice, "text")),
-                                      .next = json_string_value(json_object_get(notice, "next"))});
+        add(report, &(struct mu_diagnostic){.severity = MU_SEVERITY_NOTICE,
+                                      .object = what,
+                                      .message = json_string_value(json_object_get(notice, "text")),
+                                      .detail = json_string_value(json_object_get(notice, "next"))});
     }
 }
 
@@ -1215,10 +1202,47 @@ add_update(struct report *report)
     const struct mu_update *update = &report->sight->state->jobs.update;
 
     if (mu_update_is_open(update)) {
-        const struct mu_problem problem = mu_show_update_problem(update, report->arena);
+        const struct mu_diagnostic problem = mu_show_update_problem(update, report->arena);
 
         add(report, &problem);
     }
+}
+
+static void
+problems_collect(struct report *report)
+{
+    const struct mu_sight *sight = report->sight;
+
+    add_pause(report);
+    add_cluster(report);
+    mu_diagnostic_classify(&report->problems, MU_CODE_DAEMON);
+    if (sight->state) {
+        add_splits(report);
+        add_changes(report);
+        add_nodes(report);
+        if (sight->snapshot) {
+            add_remote_nodes(report);
+        }
+        mu_diagnostic_classify(&report->problems, MU_CODE_NODE);
+        add_fencing(report);
+        add_all(report, mu_hazard_list(sight, report->arena));
+        add_update(report);
+        add_all(report, mu_job_problems_list(sight, report->arena));
+        mu_diagnostic_classify(&report->problems, MU_CODE_JOB);
+    }
+    if (sight->snapshot) {
+        add_failures(report);
+        add_unplaced(report);
+        add_vacant(report);
+        add_lost_tickets(report);
+        add_held(report);
+        mu_diagnostic_classify(&report->problems, MU_CODE_RESOURCE);
+        add_warnings(report);
+        add_outlook(report);
+        add_notice(report, "load", sight->readings.balance);
+        mu_diagnostic_classify(&report->problems, MU_CODE_NODE);
+    }
+    add_notice(report, "recorder", sight->readings.recorder);
 }
 
 json_t *
@@ -1230,41 +1254,18 @@ mu_show_problems(const struct mu_sight *sight,
                             .tree = tree,
                             .arena = arena,
                             .histories = {.state = sight->state, .arena = arena},
-                            .problems = json_array()};
+                            .problems.arena = arena};
 
     if ((sight->unsupported || sight->awaited) && !sight->trouble) {
         /* All else follows from that. */
         (sight->unsupported ? add_unsupported : add_waiting)(&report);
-        *ret_is_degraded = true;
-        return report.problems;
+    } else {
+        problems_collect(&report);
     }
-    add_pause(&report);
-    add_cluster(&report);
-    if (sight->state) {
-        add_splits(&report);
-        add_changes(&report);
-        add_nodes(&report);
-        if (sight->snapshot) {
-            add_remote_nodes(&report);
-        }
-        add_fencing(&report);
-        add_hazards(&report);
-        add_update(&report);
-        add_jobs(&report);
-    }
-    if (sight->snapshot) {
-        add_failures(&report);
-        add_unplaced(&report);
-        add_vacant(&report);
-        add_lost_tickets(&report);
-        add_held(&report);
-        add_warnings(&report);
-        add_outlook(&report);
-        add_notice(&report, "load", sight->readings.balance);
-    }
-    add_notice(&report, "recorder", sight->readings.recorder);
+    mu_diagnostic_classify(&report.problems, MU_CODE_DAEMON);
     *ret_is_degraded = report.is_degraded;
-    return report.problems;
+    return mu_diagnostic_build_all(report.problems.items, report.problems.count,
+                                   MU_DIAGNOSTIC_PROBLEM);
 }
 
 /* A failure that is forgotten after a time is tried again then. */
@@ -1355,43 +1356,44 @@ static void
 stand_hazards(const struct report *report, const struct mu_alert_down *devices,
               size_t devices_count, struct mu_alert_stand *stand)
 {
-    struct mu_hazard_list list = mu_hazard_list(report->sight, report->arena);
-    struct mu_alert_hazard *hazards =
-        mu_arena_new(report->arena, struct mu_alert_hazard, list.count + devices_count + 2);
+    struct mu_diagnostics list = mu_hazard_list(report->sight, report->arena);
+    struct mu_diagnostic *hazards =
+        mu_arena_new(report->arena, struct mu_diagnostic, list.count + devices_count + 2);
     const struct mu_update *update = &report->sight->state->jobs.update;
 
     for (uint32_t i = 0; i < list.count; i++) {
-        const struct mu_hazard *one = &list.items[i];
-        const char *id =
-            mu_text_make(report->arena, "%s %s", one->what, one->node ? one->node : "");
+        struct mu_diagnostic one = list.items[i];
+        bool is_of_lease = one.code == MU_CODE_SELF_FENCING;
+        const char *node = one.node ? one.node : "";
 
-        if (!one->is_of_lease) {
-            hazards[stand->hazards_count++] = (struct mu_alert_hazard){id, one->text, false};
-        } else if (!one->is_intended) {
-            hazards[stand->hazards_count++] = (struct mu_alert_hazard){
-                one->node ? id : one->what,
-                mu_text_make(report->arena, "%s%s%s: %s", one->what, one->node ? " on " : "",
-                             one->node ? one->node : "", one->text),
-                true};
+        if (is_of_lease) {
+            one.message = mu_text_make(report->arena, "%s%s%s: %s", one.object,
+                                       one.node ? " on " : "", node, one.message);
+        }
+        if (!is_of_lease || one.node) {
+            one.object = mu_text_make(report->arena, "%s %s", one.object, node);
+        }
+        if (!is_of_lease || one.severity != MU_SEVERITY_NOTICE) {
+            hazards[stand->hazards_count++] = one;
         }
     }
     stand->hazards = hazards;
     if (update->state == MU_UPDATE_FAILED) {
-        hazards[stand->hazards_count++] = (struct mu_alert_hazard){
-            "update", mu_show_update_problem(update, report->arena).text, false};
+        hazards[stand->hazards_count++] = mu_show_update_problem(update, report->arena);
     }
     for (size_t i = 0; i < devices_count; i++) {
-        hazards[stand->hazards_count++] = (struct mu_alert_hazard){
-            mu_text_make(report->arena, "fence device %s", devices[i].resource),
-            mu_text_make(report->arena, "fence device %s is not running: %s",
-                         devices[i].resource, devices[i].text),
-            false};
+        hazards[stand->hazards_count++] = (struct mu_diagnostic){
+            .code = MU_CODE_FENCING,
+            .object = mu_text_make(report->arena, "fence device %s", devices[i].resource),
+            .message = mu_text_make(report->arena, "fence device %s is not running: %s",
+                                    devices[i].resource, devices[i].text)};
     }
     stand->lacks_fence_device = report->sight->plan->lacks_fence_device;
     /* A new cluster has no device yet, and nothing to lose. */
     if (stand->lacks_fence_device && report->tree->instances_count > 0) {
-        hazards[stand->hazards_count++] = (struct mu_alert_hazard){
-            "fence device", "no node can be fenced: no fence device is configured", false};
+        hazards[stand->hazards_count++] = (struct mu_diagnostic){
+            .code = MU_CODE_FENCING, .object = "fence device",
+            .message = "no node can be fenced: no fence device is configured"};
     }
 }
 
@@ -1431,7 +1433,7 @@ mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
     if (!sight->plan) {
         return stand;
     }
-    stand.pause = mu_show_remote_check_pause(sight->state, arena).text;
+    stand.pause = mu_show_remote_check_pause(sight->state, arena).message;
     mu_tree_make(&tree, arena, sight->snapshot, sight->plan);
     for (uint32_t i = 0; i < tree.instances_count; i++) {
         const struct mu_tree_item *one = tree.instances[i];

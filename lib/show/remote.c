@@ -224,101 +224,102 @@ find_rival(const struct mu_state *state)
 /* Says what becomes of a node that the cluster is trying to connect and has not given up. */
 static void
 add_outlook(const struct mu_sight *sight, const struct mu_state_node *node,
-            struct mu_problem *problem, struct mu_arena *arena)
+            struct mu_diagnostic *problem, struct mu_arena *arena)
 {
     const struct mu_state *state = sight->state;
     const struct mu_state_node *rival = find_rival(state);
     bool is_fenced = !state->config || state->config->options.fencing_enabled;
 
     if (!state->is_quorate) {
-        problem->next = "waiting for quorum; until then, its resources are not recovered";
+        problem->detail = "waiting for quorum; until then, its resources are not recovered";
     } else if (rival) {
-        problem->next = mu_text_make(
+        problem->detail = mu_text_make(
             arena,
             is_fenced ? "waiting for the fencing of %s, which might still be connected to it; "
                         "until then, the node is not fenced and its resources are not recovered"
                       : "its resources are not recovered until you confirm that %s is off, or "
                         "that member rejoins, because it might still be connected to the node",
             rival->name);
-        problem->clear = mu_show_remote_confirmation(sight, rival->id, arena);
+        problem->remedies.command = mu_show_remote_confirmation(sight, rival->id, arena);
         /* After one failed attempt, the daemon might only be restarting. */
-        problem->severity = node->remote.attempts > 1 ? MU_PROBLEM_ERROR : MU_PROBLEM_WARNING;
+        problem->severity = node->remote.attempts > 1 ? MU_SEVERITY_ERROR : MU_SEVERITY_WARNING;
     } else if (!is_fenced) {
-        problem->next = "fencing is disabled; unless a member can connect to the node, its "
-                        "resources are recovered and might run on two nodes";
+        problem->detail = "fencing is disabled; unless a member can connect to the node, its "
+                          "resources are recovered and might run on two nodes";
     }
 }
 
-struct mu_problem
+struct mu_diagnostic
 mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *node, bool is_paused,
                      const char *fencing, struct mu_arena *arena)
 {
-    struct mu_problem problem = {
-        .severity = MU_PROBLEM_WARNING, .what = node->name, .since_ms = node->since_ms};
+    struct mu_diagnostic problem = {
+        .severity = MU_SEVERITY_WARNING, .object = node->name, .since_ms = node->since_ms};
 
     switch (node->state) {
     case MU_NODE_STATE_ACTIVE:
     case MU_NODE_STATE_LEAVING:
         return problem;
     case MU_NODE_STATE_UNCLEAN:
-        problem.severity = MU_PROBLEM_ERROR;
-        problem.text = node->remote.is_condemned
-                           ? "unclean: the node must be fenced"
-                           : "unclean: the node is unreachable, and its resources might still be "
-                             "running";
-        problem.next = describe_unclean_next(sight, node, is_paused, fencing, arena);
-        problem.clear = mu_show_remote_confirmation(sight, node->id, arena);
+        problem.severity = MU_SEVERITY_ERROR;
+        problem.message = node->remote.is_condemned
+                              ? "unclean: the node must be fenced"
+                              : "unclean: the node is unreachable, and its resources might still be "
+                                "running";
+        problem.detail = describe_unclean_next(sight, node, is_paused, fencing, arena);
+        problem.remedies.command = mu_show_remote_confirmation(sight, node->id, arena);
         break;
     case MU_NODE_STATE_LOST_GRACE:
-        problem.text = "the connection was lost, and the node's resources are left in place";
-        problem.next = is_paused ? "the cluster keeps trying to connect"
-                                 : "the node will be fenced unless a member can connect to it";
+        problem.message = "the connection was lost, and the node's resources are left in place";
+        problem.detail = is_paused ? "the cluster keeps trying to connect"
+                                   : "the node will be fenced unless a member can connect to it";
         if (!is_paused && !mu_state_is_left_alone(node)) {
             add_outlook(sight, node, &problem, arena);
         }
         break;
     case MU_NODE_STATE_UNKNOWN:
     case MU_NODE_STATE_PENDING:
-        problem.text = "has not been connected since the cluster started";
-        problem.next = "the node might be running resources, so it will be fenced unless a member "
-                       "can connect to it";
+        problem.message = "has not been connected since the cluster started";
+        problem.detail = "the node might be running resources, so it will be fenced unless a member "
+                         "can connect to it";
         add_outlook(sight, node, &problem, arena);
         break;
     case MU_NODE_STATE_DOWN:
         if (is_down_on_purpose(sight, node)) {
             return problem;
         }
-        problem.text = node->was_fenced ? "offline: fenced or confirmed off" : "offline";
-        problem.next = failure_of(node) || node->was_fenced
-                           ? "the cluster keeps trying to connect"
-                           : mu_text_make(arena, "if this persists, run: muster why %s",
-                                          node->name);
+        problem.message = node->was_fenced ? "offline: fenced or confirmed off" : "offline";
+        problem.detail = failure_of(node) || node->was_fenced
+                             ? "the cluster keeps trying to connect"
+                             : mu_text_make(arena, "if this persists, run: muster why %s",
+                                            node->name);
         break;
     }
     if (failure_of(node)) {
-        problem.text = mu_text_make(arena, "%s; %s", problem.text, failure_of(node));
+        problem.message = mu_text_make(arena, "%s; %s", problem.message, failure_of(node));
     }
-    problem.next = add_remedy(node, problem.next, arena);
+    problem.detail = add_remedy(node, problem.detail, arena);
     return problem;
 }
 
-struct mu_problem
+struct mu_diagnostic
 mu_show_remote_check_pause(const struct mu_state *state, struct mu_arena *arena)
 {
     const struct mu_remotes_census census = mu_remotes_count_unreachable(state);
 
     if (!census.is_paused || !state->config || !state->config->options.fencing_enabled) {
-        return (struct mu_problem){0};
+        return (struct mu_diagnostic){0};
     }
-    return (struct mu_problem){
-        .severity = MU_PROBLEM_ERROR,
-        .what = "fencing",
-        .text = mu_text_make(arena,
-                             "fencing of remote nodes is paused: %" PRIu32 " of %" PRIu32
-                             " are unreachable at once, which suggests a network fault; their "
-                             "resources are not recovered",
-                             census.unreachable, census.total),
-        .next = "check the network between the members and these nodes; fencing resumes when "
-                "enough of them are reachable again",
-        .clear = "muster fence release   (fences the unreachable nodes)"};
+    return (struct mu_diagnostic){
+        .severity = MU_SEVERITY_ERROR,
+        .code = MU_CODE_FENCING,
+        .object = "fencing",
+        .message = mu_text_make(arena,
+                                "fencing of remote nodes is paused: %" PRIu32 " of %" PRIu32
+                                " are unreachable at once, which suggests a network fault; their "
+                                "resources are not recovered",
+                                census.unreachable, census.total),
+        .detail = "check the network between the members and these nodes; fencing resumes when "
+                  "enough of them are reachable again",
+        .remedies.command = "muster fence release   (fences the unreachable nodes)"};
 }

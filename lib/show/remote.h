@@ -7,7 +7,7 @@
  * Invariant: the problem of a node stands for the failures of its connection, which need no
  * cleanup. */
 
-#include "show/problem.h"
+#include "base/diagnostic.h"
 #include "show/sight.h"
 
 /* Returns "member", "remote", "guest" or "bundle". */
@@ -26,7 +26,7 @@ const char **mu_show_remote_list_fencing(const struct mu_state *state, struct mu
 /* Returns what is wrong with a remote node that is not connected. 'text' is null if that is
  * intended, or follows from a problem of its container. 'fencing' describes a pending fencing of
  * the node; or is null. */
-struct mu_problem mu_show_remote_check(const struct mu_sight *sight,
+struct mu_diagnostic mu_show_remote_check(const struct mu_sight *sight,
                                        const struct mu_state_node *node, bool is_paused,
                                        const char *fencing, struct mu_arena *arena);
 
@@ -40,6 +40,6 @@ const char *mu_show_remote_confirmation(const struct mu_sight *sight, uint32_t n
                                         struct mu_arena *arena);
 
 /* Returns the problem of the fencing pause; 'text' is null if there is none. */
-struct mu_problem mu_show_remote_check_pause(const struct mu_state *state, struct mu_arena *arena);
+struct mu_diagnostic mu_show_remote_check_pause(const struct mu_state *state, struct mu_arena *arena);
 
 #endif /* MU_SHOW_REMOTE_H */

@@ -167,11 +167,12 @@ consequence_of(const struct mu_leases *leases, uint32_t node, bool is_fenceable)
                : "until the cause is fixed, the node's resources are not recovered if it fails";
 }
 
-struct mu_hazard
+struct mu_diagnostic
 mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool is_fenceable,
                            struct mu_arena *arena)
 {
-    struct mu_hazard hazard = {.what = subject, .is_of_lease = true};
+    struct mu_diagnostic hazard = {
+        .code = MU_CODE_SELF_FENCING, .severity = MU_SEVERITY_WARNING, .object = subject};
     const struct mu_lease_status *status;
     const char *fault;
 
@@ -182,40 +183,37 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
     hazard.node = leases->snapshot->status->nodes[node].name;
     fault = mu_leases_explain(leases, node, arena);
     if (status->state == MU_LEASE_LAPSED) {
-        hazard.text = mu_text_make(arena, "the node has no lease and cannot start resources%s%s",
-                                   *status->problem ? ": " : "", status->problem);
-        hazard.remedy = "the node can start resources again as soon as it has a lease";
+        hazard.message = mu_text_make(arena, "the node has no lease and cannot start resources%s%s",
+                                      *status->problem ? ": " : "", status->problem);
+        hazard.remedies.advice = "the node can start resources again as soon as it has a lease";
     } else if (fault && !leases->nodes[node].is_bound && mu_leases_is_alone(leases, node)) {
-        hazard.is_intended = true;
-        hazard.text = "not armed, because no other node is online to take over";
-        hazard.remedy = "the node is armed when enough nodes have joined";
+        hazard.severity = MU_SEVERITY_NOTICE;
+        hazard.message = "not armed, because no other node is online to take over";
+        hazard.remedies.advice = "the node is armed when enough nodes have joined";
     } else if (fault) {
-        hazard.text = mu_text_make(arena, "the node cannot be fenced by lease: %s", fault);
-        hazard.remedy = consequence_of(leases, node, is_fenceable);
+        hazard.message = mu_text_make(arena, "the node cannot be fenced by lease: %s", fault);
+        hazard.remedies.advice = consequence_of(leases, node, is_fenceable);
     } else {
         const struct mu_leases_advice advice = mu_leases_advise_on_watchdog(
             status->timing, mu_leases_get_times(leases, node).failover_ms, arena);
 
-        hazard.is_intended = true;
-        hazard.text = advice.text;
-        hazard.remedy = advice.remedy;
+        hazard.severity = MU_SEVERITY_NOTICE;
+        hazard.message = advice.text;
+        hazard.remedies.advice = advice.remedy;
     }
     return hazard;
 }
 
-struct mu_hazard
+struct mu_diagnostic
 mu_self_fencing_check_remote(const struct mu_state_node *node, struct mu_arena *arena)
 {
     const struct mu_lease_status status = mu_fence_lease_status(node);
     const struct mu_leases_advice advice =
         mu_leases_advise_on_watchdog(status.timing, status.wait_ms, arena);
 
-    return (struct mu_hazard){.what = subject,
-                              .node = node->name,
-                              .text = advice.text,
-                              .remedy = advice.remedy,
-                              .is_of_lease = true,
-                              .is_intended = true};
+    return (struct mu_diagnostic){
+        .code = MU_CODE_SELF_FENCING, .severity = MU_SEVERITY_NOTICE, .object = subject,
+        .node = node->name, .message = advice.text, .remedies.advice = advice.remedy};
 }
 
 const char *

@@ -133,7 +133,7 @@ cluster_build(const struct mu_sight *sight, const struct mu_leases *leases, stru
     (void)json_object_set_new(cluster, "self_fencing",
                               mu_self_fencing_build(leases, state, arena));
     (void)json_object_set_new(cluster, "remote_fencing_paused",
-                              json_boolean(state && mu_show_remote_check_pause(state, arena).text));
+                              json_boolean(state && mu_show_remote_check_pause(state, arena).message));
     return cluster;
 }
 
@@ -645,7 +645,7 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
             }
         }
     }
-    build.is_paused = sight->state && mu_show_remote_check_pause(sight->state, scratch).text;
+    build.is_paused = sight->state && mu_show_remote_check_pause(sight->state, scratch).message;
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down(sight, &build.tree, scratch);

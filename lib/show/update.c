@@ -86,22 +86,23 @@ mu_show_update_add_commands(json_t *answer, const struct mu_update *update,
                               command_make(update->options.reboot, scratch));
 }
 
-struct mu_problem
+struct mu_diagnostic
 mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena)
 {
     const char *remedy = remedy_find(update);
-    struct mu_problem problem = {
-        .severity = MU_PROBLEM_NOTICE,
-        .what = "update",
-        .text = mu_update_describe(update, arena),
-        .next = remedy ? remedy : "for the progress, run \"muster cluster update --status\"",
+    struct mu_diagnostic problem = {
+        .severity = MU_SEVERITY_NOTICE,
+        .code = MU_CODE_UPDATE,
+        .object = "update",
+        .message = mu_update_describe(update, arena),
+        .detail = remedy ? remedy : "for the progress, run \"muster cluster update --status\"",
         .since_ms = update->changed_ms};
 
     for (uint32_t i = 0; update->state == MU_UPDATE_FAILED && i < update->nodes_count; i++) {
         if (update->nodes[i].is_failed) {
-            problem.severity = MU_PROBLEM_WARNING;
+            problem.severity = MU_SEVERITY_WARNING;
             problem.node = update->nodes[i].name;
-            problem.text = mu_update_describe_node(update, &update->nodes[i], arena);
+            problem.message = mu_update_describe_node(update, &update->nodes[i], arena);
             break;
         }
     }

@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
+#include "base/diagnostic.h"
 #include "job/update.h"
-#include "show/problem.h"
 
 /* Returns a new object: the answer to the request "update" of muster-api(7). */
 json_t *mu_show_update(const struct mu_update *update, struct mu_arena *scratch);
@@ -17,6 +17,6 @@ void mu_show_update_add_commands(json_t *answer, const struct mu_update *update,
                                  struct mu_arena *scratch);
 
 /* Returns the entry that the status has while 'update' is open, on 'arena'. */
-struct mu_problem mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena);
+struct mu_diagnostic mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena);
 
 #endif /* MU_SHOW_UPDATE_H */

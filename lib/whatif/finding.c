@@ -67,27 +67,26 @@ mu_finding_look(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return view;
 }
 
-void
-mu_finding_add(struct mu_findings *findings, enum mu_risk risk,
-               const char *what, const char *remedy, const char *format, ...)
+struct mu_diagnostic *
+mu_finding_add(struct mu_diagnostics *findings, enum mu_severity risk,
+               const char *what, const char *advice, const char *format, ...)
 {
-    const char *text;
+    struct mu_diagnostic *one = mu_vec_add(findings->arena, findings);
     va_list args;
 
     va_start(args, format);
-    text = mu_text_vmake(findings->arena, format, args);
+    *one = (struct mu_diagnostic){.severity = risk,
+                                  .object = mu_arena_strdup(findings->arena, what),
+                                  .message = mu_text_vmake(findings->arena, format, args),
+                                  .remedies.advice = advice};
     va_end(args);
-    *mu_vec_add(findings->arena, &findings->list) =
-        (struct mu_finding){.risk = risk,
-                            .what = mu_arena_strdup(findings->arena, what),
-                            .text = text,
-                            .remedy = remedy};
+    return one;
 }
 
 /* Without self-fencing, the validation of the configuration reports the missing device. */
 static void
 judge_remote_fencing(const struct mu_finding_view *view, uint32_t index,
-                     struct mu_findings *findings)
+                     struct mu_diagnostics *findings)
 {
     const struct mu_status_node *node = &view->snapshot->status->nodes[index];
     const struct mu_config_node *entry = mu_config_find_node(view->snapshot->config, node->name);
@@ -96,7 +95,7 @@ judge_remote_fencing(const struct mu_finding_view *view, uint32_t index,
     if (view->leases && entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
         node->remote_state == MU_REMOTE_STATE_ONLINE &&
         !mu_fenceable_test(&means, index, findings->arena)) {
-        mu_finding_add(findings, MU_RISK_HIGH, node->name,
+        mu_finding_add(findings, MU_SEVERITY_ERROR, node->name,
                        "give the node a watchdog or a fence device; for the cause, run: muster "
                        "fence check",
                        "the remote node is not armed, and no fence device can fence it: if the "
@@ -105,7 +104,7 @@ judge_remote_fencing(const struct mu_finding_view *view, uint32_t index,
 }
 
 static void
-judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
+judge_fencing(const struct mu_finding_view *view, struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
     const struct mu_status *status = view->snapshot->status;
@@ -114,7 +113,7 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
     const struct mu_fenceable means = {.snapshot = view->snapshot};
 
     if (!config->options.fencing_enabled) {
-        mu_finding_add(findings, MU_RISK_HIGH, "stonith-enabled",
+        mu_finding_add(findings, MU_SEVERITY_ERROR, "stonith-enabled",
                        "configure a fence device or set self-fencing=true, and set "
                        "fencing-enabled=true",
                        "fencing is disabled: an unreachable node can keep "
@@ -136,7 +135,7 @@ judge_fencing(const struct mu_finding_view *view, struct mu_findings *findings)
         }
         cover = mu_device_cover(findings->arena, &context, node);
         mu_finding_add(
-            findings, MU_RISK_HIGH, node,
+            findings, MU_SEVERITY_ERROR, node,
             cover == MU_DEVICE_KNOWS ? "correct the node's fencing levels: run "
                                        "\"muster configure edit "
                                        "fencing_topology\""
@@ -191,7 +190,7 @@ delay_of(const struct mu_finding_view *view, struct mu_arena *arena, const char 
 
 /* Two nodes that lose contact may both keep quorum and fence each other. */
 static void
-judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
+judge_race(const struct mu_finding_view *view, struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
     const struct mu_status *status = view->snapshot->status;
@@ -217,7 +216,7 @@ judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
         return;
     }
     mu_finding_add(
-        findings, MU_RISK_MEDIUM, "pcmk_delay_base",
+        findings, MU_SEVERITY_WARNING, "pcmk_delay_base",
         mu_text_make(findings->arena,
                      "use a quorum device, or delay the fencing of %s to give "
                      "it time to power off the other node first: muster "
@@ -235,7 +234,7 @@ judge_race(const struct mu_finding_view *view, struct mu_findings *findings)
 
 /* Told once, for the node whose loss moves most. */
 static void
-judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
+judge_shifts(const struct mu_finding_view *view, struct mu_diagnostics *findings)
 {
     const struct mu_audit *audit =
         mu_audit_make(findings->arena, view->snapshot);
@@ -260,7 +259,7 @@ judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
     }
     shifts = &worst->shifts;
     mu_finding_add(
-        findings, MU_RISK_MEDIUM, "resource-stickiness",
+        findings, MU_SEVERITY_WARNING, "resource-stickiness",
         mu_rebalance_remedy(findings->arena, shifts->stickiness),
         "a failure of node %s would also move %s, which run%s on healthy "
         "nodes: no stickiness keeps %s in place",
@@ -272,7 +271,7 @@ judge_shifts(const struct mu_finding_view *view, struct mu_findings *findings)
 
 /* A move that nobody ends by itself outlives its purpose. */
 static void
-judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
+judge_moves(const struct mu_finding_view *view, struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
     const struct mu_overrides overrides =
@@ -288,12 +287,12 @@ judge_moves(const struct mu_finding_view *view, struct mu_findings *findings)
         }
         id = config->resources[one->resource].id;
         mu_finding_add(
-            findings, MU_RISK_HIGH, id,
-            mu_text_make(findings->arena, "muster resource clear %s", id),
+            findings, MU_SEVERITY_ERROR, id, NULL,
             "a constraint left by a move pins the promoted role to %s "
             "permanently: if that node fails and returns, the instance on that "
             "node is promoted immediately, possibly with stale data",
-            one->node);
+            one->node)
+            ->remedies.command = mu_text_make(findings->arena, "muster resource clear %s", id);
     }
 }
 
@@ -318,31 +317,32 @@ failure_of(const struct mu_status *status, const char *id)
 
 static void
 add_stopped_device(const struct mu_finding_view *view, uint32_t device, bool has_failed,
-                   struct mu_findings *findings)
+                   struct mu_diagnostics *findings)
 {
     struct mu_arena *arena = findings->arena;
     const char *id = view->snapshot->config->resources[device].id;
     const char *reason = mu_phrase_translate(arena, failure_of(view->snapshot->status, id));
 
     if (!mu_device_is_enabled(view->snapshot->config, device)) {
-        mu_finding_add(findings, MU_RISK_HIGH, id,
-                       mu_text_make(arena, "muster resource start %s", id),
-                       "the fence device is not running: it is disabled");
+        mu_finding_add(findings, MU_SEVERITY_ERROR, id, NULL,
+                       "the fence device is not running: it is disabled")
+            ->remedies.command = mu_text_make(arena, "muster resource start %s", id);
     } else if (reason || has_failed) {
-        mu_finding_add(findings, MU_RISK_HIGH, id,
+        mu_finding_add(findings, MU_SEVERITY_ERROR, id,
                        mu_text_make(arena, "fix the cause, then run: muster resource cleanup %s", id),
                        "the fence device is not running: it has failed%s%s",
                        reason && *reason ? ": " : "", reason ? reason : "");
     } else {
-        mu_finding_add(findings, MU_RISK_HIGH, id, mu_text_make(arena, "muster why %s", id),
-                       "the fence device is not running: no online node can run it");
+        mu_finding_add(findings, MU_SEVERITY_ERROR, id, NULL,
+                       "the fence device is not running: no online node can run it")
+            ->remedies.command = mu_text_make(arena, "muster why %s", id);
     }
 }
 
 /* A device is not at fault if quorum or an unclean node delays its start. */
 static void
 judge_device_state(const struct mu_finding_view *view, uint32_t device,
-                   struct mu_findings *findings)
+                   struct mu_diagnostics *findings)
 {
     const struct mu_plan *plan = view->plan;
     const struct mu_config *config = view->snapshot->config;
@@ -367,10 +367,10 @@ judge_device_state(const struct mu_finding_view *view, uint32_t device,
         return;
     }
     if (!has_failed && is_placed) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, id,
-                       mu_text_make(findings->arena, "muster why %s", id),
+        mu_finding_add(findings, MU_SEVERITY_WARNING, id, NULL,
                        "the fence device is not running yet: its start is "
-                       "pending");
+                       "pending")
+            ->remedies.command = mu_text_make(findings->arena, "muster why %s", id);
         return;
     }
     add_stopped_device(view, device, has_failed, findings);
@@ -378,7 +378,7 @@ judge_device_state(const struct mu_finding_view *view, uint32_t device,
 
 static void
 judge_device(const struct mu_finding_view *view, uint32_t device,
-             struct mu_findings *findings)
+             struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
     const char *id = config->resources[device].id;
@@ -390,7 +390,7 @@ judge_device(const struct mu_finding_view *view, uint32_t device,
     judge_device_state(view, device, findings);
     if (own && mu_text_parse_duration(own, &own_ms) == 0 &&
         own_ms > config->options.fencing_timeout_ms) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, id,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, id,
                        "raise fencing-timeout, or lower pcmk_reboot_timeout",
                        "the fence device can take %lld s to fence a node, but "
                        "fencing-timeout is %lld s",
@@ -402,7 +402,7 @@ judge_device(const struct mu_finding_view *view, uint32_t device,
 /* Times of a primitive that work against each other. */
 static void
 judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
-                struct mu_findings *findings)
+                struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
     const struct mu_config_resource *resource = &config->resources[primitive];
@@ -421,7 +421,7 @@ judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
     }
     if (text && mu_text_parse_duration(text, &expiry_ms) == 0 &&
         expiry_ms > 0 && expiry_ms <= longest_ms) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, resource->id,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, resource->id,
                        "set failure-timeout to several times the longest "
                        "monitor interval",
                        "failure-timeout (%lld s) expires before the next "
@@ -434,22 +434,26 @@ judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
 
 void
 mu_finding_judge_config(const struct mu_finding_view *view,
-                        struct mu_findings *findings)
+                        struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
 
     if (view->lacks_quorum) {
-        mu_finding_add(findings, MU_RISK_HIGH, "quorum",
+        mu_finding_add(findings, MU_SEVERITY_ERROR, "quorum",
                        "start more nodes; see \"muster status\" and "
                        "muster-recovery(7)",
                        "this partition has no quorum: no-quorum-policy decides "
                        "whether resources and fence devices run");
     }
+    mu_diagnostic_classify(findings, MU_CODE_QUORUM);
     judge_fencing(view, findings);
+    mu_diagnostic_classify(findings, MU_CODE_FENCING);
     if (view->leases) {
         mu_finding_lease_check_reports(view->leases, findings);
+        mu_diagnostic_classify(findings, MU_CODE_SELF_FENCING);
     }
     judge_race(view, findings);
+    mu_diagnostic_classify(findings, MU_CODE_FENCING);
     judge_shifts(view, findings);
     judge_moves(view, findings);
     for (uint32_t i = 0; i < config->resources_count; i++) {
@@ -457,16 +461,19 @@ mu_finding_judge_config(const struct mu_finding_view *view,
             continue;
         }
         if (config->resources[i].agent_class == MU_AGENT_FENCE) {
+            mu_diagnostic_classify(findings, MU_CODE_CONFIGURATION);
             judge_device(view, i, findings);
+            mu_diagnostic_classify(findings, MU_CODE_FENCING);
         } else {
             judge_primitive(view, i, findings);
         }
     }
     for (uint32_t i = view->plan->known_warnings_count;
          i < view->plan->warnings_count; i++) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, "configuration",
-                       "muster configure edit", "%s", view->plan->warnings[i]);
+        mu_finding_add(findings, MU_SEVERITY_WARNING, "configuration", NULL, "%s", view->plan->warnings[i])
+            ->remedies.command = "muster configure edit";
     }
+    mu_diagnostic_classify(findings, MU_CODE_CONFIGURATION);
 }
 
 static bool
@@ -481,23 +488,23 @@ is_node(const struct mu_status *status, const char *name)
 }
 
 static bool
-is_shared(const struct mu_finding *kept, const struct mu_finding *one)
+is_shared(const struct mu_diagnostic *kept, const struct mu_diagnostic *one)
 {
-    return kept->nodes.count > 0 && kept->risk == one->risk &&
-           strcmp(kept->text, one->text) == 0 &&
-           strcmp(kept->remedy, one->remedy) == 0;
+    return kept->nodes.count > 0 && kept->severity == one->severity &&
+           strcmp(kept->message, one->message) == 0 &&
+           strcmp(mu_diagnostic_get_remedy(kept), mu_diagnostic_get_remedy(one)) == 0;
 }
 
 void
 mu_finding_merge(const struct mu_finding_view *view,
-                 struct mu_findings *findings)
+                 struct mu_diagnostics *findings)
 {
-    struct mu_finding *list = findings->list.items;
+    struct mu_diagnostic *list = findings->items;
     size_t count = 0;
 
-    for (size_t i = 0; i < findings->list.count; i++) {
-        const struct mu_finding one = list[i];
-        bool has_node = is_node(view->snapshot->status, one.what);
+    for (size_t i = 0; i < findings->count; i++) {
+        const struct mu_diagnostic one = list[i];
+        bool has_node = is_node(view->snapshot->status, one.object);
         size_t at = has_node ? 0 : count;
 
         while (at < count && !is_shared(&list[at], &one)) {
@@ -507,22 +514,22 @@ mu_finding_merge(const struct mu_finding_view *view,
             list[count++] = one;
         }
         if (has_node) {
-            *mu_vec_add(findings->arena, &list[at].nodes) = one.what;
+            *mu_vec_add(findings->arena, &list[at].nodes) = one.object;
         }
     }
-    findings->list.count = count;
+    findings->count = count;
 }
 
 void
-mu_finding_sort(struct mu_findings *findings)
+mu_finding_sort(struct mu_diagnostics *findings)
 {
-    struct mu_finding *list = findings->list.items;
+    struct mu_diagnostic *list = findings->items;
 
-    for (size_t i = 1; i < findings->list.count; i++) {
-        struct mu_finding one = list[i];
+    for (size_t i = 1; i < findings->count; i++) {
+        struct mu_diagnostic one = list[i];
         size_t at = i;
 
-        while (at > 0 && list[at - 1].risk > one.risk) {
+        while (at > 0 && list[at - 1].severity > one.severity) {
             list[at] = list[at - 1];
             at--;
         }
@@ -531,28 +538,30 @@ mu_finding_sort(struct mu_findings *findings)
 }
 
 static void
-judge_presence(const struct mu_machine *machine, struct mu_findings *findings)
+judge_presence(const struct mu_machine *machine, struct mu_diagnostics *findings)
 {
     if (machine->is_remote && machine->is_unclean) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, "muster status",
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node, NULL,
                        "the remote node is unclean: its resources are not recovered until it has "
-                       "been fenced");
+                       "been fenced")
+            ->remedies.command = "muster status";
     } else if (machine->is_remote && !machine->has_answered) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        machine->is_member ? "run \"journalctl -u muster-remoted\" on the node"
-                                          : "muster status",
+                                          : "run \"muster status\"",
                        "the remote node was not checked: it %s",
                        machine->is_member ? "did not respond in time" : "is not connected");
     } else if (machine->is_unclean) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, "muster status",
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node, NULL,
                        "the node is unclean: it is not a cluster member until it has been fenced "
-                       "and has rejoined");
+                       "and has rejoined")
+            ->remedies.command = "muster status";
     } else if (!machine->is_member) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        "start the node, then run \"muster check\" again",
                        "the node was not checked: it is not a cluster member");
     } else if (!machine->has_answered) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        "run \"journalctl -u musterd\" on the node",
                        "the node was not checked: it is a cluster member but "
                        "did not respond in time");
@@ -587,7 +596,7 @@ may_run_on(const struct mu_snapshot *snapshot, uint32_t primitive,
 
 static void
 judge_agents(const struct mu_snapshot *snapshot, const struct mu_machine *machine,
-             struct mu_findings *findings)
+             struct mu_diagnostics *findings)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_status_node *node = node_find(snapshot, machine);
@@ -600,7 +609,7 @@ judge_agents(const struct mu_snapshot *snapshot, const struct mu_machine *machin
             continue;
         }
         mu_finding_add(
-            findings, MU_RISK_HIGH, machine->node,
+            findings, MU_SEVERITY_ERROR, machine->node,
             mu_text_make(findings->arena,
                          "install the agent on the node, or ban %s from the "
                          "node: muster configure location no-%s-%s %s -inf: %s",
@@ -636,7 +645,7 @@ is_on_managed_mount(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 static void
 judge_service(const struct mu_finding_view *view,
               const struct mu_machine *machine, uint32_t primitive,
-              struct mu_findings *findings)
+              struct mu_diagnostics *findings)
 {
     const struct mu_params_context context = {.config = view->snapshot->config,
                                               .resource = primitive,
@@ -652,7 +661,7 @@ judge_service(const struct mu_finding_view *view,
         }
     }
     if (service.resource && service.stop_ms == 0) {
-        mu_finding_add(findings, MU_RISK_LOW, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                        "run \"muster check\" again",
                        "the unit of resource \"%s\" was not checked: the query "
                        "to systemd timed out",
@@ -661,13 +670,13 @@ judge_service(const struct mu_finding_view *view,
     problem = mu_params_check_unit_stop(findings->arena, &context,
                                         service.stop_ms, &remedy);
     if (problem) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, remedy, "%s",
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node, remedy, "%s",
                        problem);
     }
     if (service.missing_program &&
         !is_on_managed_mount(findings->arena, view->snapshot,
                              service.missing_program)) {
-        mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node,
                        "install the program, or correct ExecStart in the unit",
                        "resource \"%s\" cannot start: the ExecStart of its "
                        "unit, %s, is missing or not executable",
@@ -677,7 +686,7 @@ judge_service(const struct mu_finding_view *view,
 
 static void
 judge_services(const struct mu_finding_view *view,
-               const struct mu_machine *machine, struct mu_findings *findings)
+               const struct mu_machine *machine, struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
     const struct mu_status_node *node = node_find(view->snapshot, machine);
@@ -694,7 +703,7 @@ judge_services(const struct mu_finding_view *view,
 
 static void
 judge_hooks(const struct mu_snapshot *snapshot, const struct mu_machine *machine,
-            struct mu_findings *findings)
+            struct mu_diagnostics *findings)
 {
     for (uint32_t i = 0; i < machine->broken_hooks_count; i++) {
         const char *id = machine->broken_hooks[i];
@@ -703,7 +712,7 @@ judge_hooks(const struct mu_snapshot *snapshot, const struct mu_machine *machine
             index == MU_CONFIG_NONE ? NULL : mu_hook_find(snapshot->config->resources[index].type);
 
         if (hook && may_run_on(snapshot, index, node_find(snapshot, machine))) {
-            mu_finding_add(findings, MU_RISK_HIGH, machine->node, MU_HOOK_REMEDY,
+            mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node, MU_HOOK_REMEDY,
                            "resource \"%s\": %s", id, mu_hook_describe(findings->arena, hook));
         }
     }
@@ -711,7 +720,7 @@ judge_hooks(const struct mu_snapshot *snapshot, const struct mu_machine *machine
 
 static void
 judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
-                    struct mu_findings *findings)
+                    struct mu_diagnostics *findings)
 {
     const struct mu_machine_quorum *quorum = machine->quorum;
 
@@ -720,7 +729,7 @@ judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
     }
     if (!quorum->has_device_vote) {
         mu_finding_add(
-            findings, MU_RISK_HIGH, machine->node,
+            findings, MU_SEVERITY_ERROR, machine->node,
             quorum->is_two_node
                 ? "remove two_node from corosync.conf: that option disables "
                   "the quorum device"
@@ -731,7 +740,7 @@ judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
     }
     if (strcmp(quorum->device, "ffsplit") == 0 && nodes_count % 2 == 1) {
         mu_finding_add(
-            findings, MU_RISK_MEDIUM, machine->node,
+            findings, MU_SEVERITY_WARNING, machine->node,
             "remove the quorum device, use the lms algorithm, or add a node",
             "the quorum device uses the ffsplit algorithm with an odd number "
             "of nodes (%u): the cluster tolerates no more node failures than "
@@ -742,11 +751,11 @@ judge_quorum_device(const struct mu_machine *machine, uint32_t nodes_count,
 }
 
 static void
-judge_alerts(const struct mu_machine *machine, struct mu_findings *findings)
+judge_alerts(const struct mu_machine *machine, struct mu_diagnostics *findings)
 {
     for (uint32_t i = 0; i < machine->alerts_count; i++) {
         mu_finding_add(
-            findings, MU_RISK_MEDIUM, machine->node,
+            findings, MU_SEVERITY_WARNING, machine->node,
             "install the alert agent on this node and make it executable",
             "alert \"%s\" cannot be delivered from this node: %s",
             machine->alerts[i].resource, machine->alerts[i].problem);
@@ -759,7 +768,7 @@ static const int64_t OFFSET_MEDIUM_MS = 500;
 static const int64_t OFFSET_HIGH_MS = 5000;
 
 static void
-judge_clock(const struct mu_machine *machine, struct mu_findings *findings)
+judge_clock(const struct mu_machine *machine, struct mu_diagnostics *findings)
 {
     static const char remedy[] = "enable time synchronization (NTP) with "
                                  "chrony or systemd-timesyncd";
@@ -769,14 +778,14 @@ judge_clock(const struct mu_machine *machine, struct mu_findings *findings)
     if (offset_ms >= OFFSET_MEDIUM_MS) {
         mu_finding_add(
             findings,
-            offset_ms >= OFFSET_HIGH_MS ? MU_RISK_HIGH : MU_RISK_MEDIUM,
+            offset_ms >= OFFSET_HIGH_MS ? MU_SEVERITY_ERROR : MU_SEVERITY_WARNING,
             machine->node, remedy,
             "the clock is %lld.%lld s %s: date rules and log timestamps are "
             "unreliable",
             (long long)(offset_ms / 1000), (long long)(offset_ms % 1000 / 100),
             machine->offset_ms > 0 ? "ahead" : "behind");
     } else if (!machine->is_clock_synchronized) {
-        mu_finding_add(findings, MU_RISK_LOW, machine->node, remedy,
+        mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node, remedy,
                        "the clock is not synchronized");
     }
 }
@@ -786,16 +795,16 @@ static const int64_t FREE_MIB_MIN = 200;
 static const int64_t FREE_PERCENT_MIN = 5;
 
 static void
-judge_disks(const struct mu_machine *machine, struct mu_findings *findings)
+judge_disks(const struct mu_machine *machine, struct mu_diagnostics *findings)
 {
     for (uint32_t i = 0; i < machine->disks_count; i++) {
         const struct mu_machine_disk *disk = &machine->disks[i];
         bool is_short = disk->free_mib < FREE_MIB_MIN &&
                         disk->free_percent < 100 - FREE_PERCENT_MIN;
-        enum mu_risk risk =
+        enum mu_severity risk =
             disk->free_mib == 0 || disk->free_inodes_percent == 0
-                ? MU_RISK_HIGH
-                : MU_RISK_MEDIUM;
+                ? MU_SEVERITY_ERROR
+                : MU_SEVERITY_WARNING;
 
         if (is_short || disk->free_percent < FREE_PERCENT_MIN) {
             mu_finding_add(findings, risk, machine->node,
@@ -815,7 +824,7 @@ judge_disks(const struct mu_machine *machine, struct mu_findings *findings)
 
 static void
 judge_versions(const struct mu_machine *machines, uint32_t count,
-               struct mu_findings *findings)
+               struct mu_diagnostics *findings)
 {
     const struct mu_machine *first = NULL;
 
@@ -826,7 +835,7 @@ judge_versions(const struct mu_machine *machines, uint32_t count,
             continue;
         }
         if (first && strcmp(first->version, machine->version) != 0) {
-            mu_finding_add(findings, MU_RISK_LOW, machine->node,
+            mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                            "finish the upgrade, so that all nodes run the same "
                            "version",
                            "this node runs musterd %s, but %s runs %s",
@@ -834,7 +843,7 @@ judge_versions(const struct mu_machine *machines, uint32_t count,
         }
         if (first && first->token_ms > 0 && machine->token_ms > 0 &&
             first->token_ms != machine->token_ms) {
-            mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+            mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node,
                            "make corosync.conf identical on all nodes and run "
                            "\"corosync-cfgtool -R\"",
                            "the Corosync token timeout is %lld ms on this node "
@@ -852,7 +861,7 @@ judge_versions(const struct mu_machine *machines, uint32_t count,
  * once for the cluster, whose nodes have the same. */
 static void
 judge_pace(const struct mu_machine *machines, uint32_t count,
-           struct mu_findings *findings)
+           struct mu_diagnostics *findings)
 {
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_machine *machine = &machines[i];
@@ -865,7 +874,7 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
 
         if (machine->token_ms > 0 && machine->token_ms < least_ms) {
             mu_finding_add(
-                findings, MU_RISK_HIGH, machine->node,
+                findings, MU_SEVERITY_ERROR, machine->node,
                 mu_text_make(findings->arena,
                              "set \"token: %lld\" in corosync.conf on all "
                              "nodes and run \"corosync-cfgtool -R\"",
@@ -884,7 +893,7 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
             (machine->token_ms > wanted_ms &&
              machine->token_ms > 2 * least_ms)) {
             mu_finding_add(
-                findings, MU_RISK_LOW, machine->node,
+                findings, MU_SEVERITY_NOTICE, machine->node,
                 mu_text_make(findings->arena,
                              "set \"token: %u\" and \"token_coefficient: %u\" "
                              "in corosync.conf on all nodes, or remove the \"# "
@@ -902,7 +911,7 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
 
 static void
 judge_links(const struct mu_machine *machines, uint32_t count,
-            struct mu_findings *findings)
+            struct mu_diagnostics *findings)
 {
     const struct mu_machine *first = NULL;
 
@@ -910,7 +919,7 @@ judge_links(const struct mu_machine *machines, uint32_t count,
         const struct mu_machine *machine = &machines[i];
 
         if (machine->links_count == 1) {
-            mu_finding_add(findings, MU_RISK_LOW, machine->node,
+            mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                            "add a second link: ring1_addr in corosync.conf",
                            "Corosync has only one link: one cable or switch "
                            "failure isolates the node");
@@ -919,14 +928,14 @@ judge_links(const struct mu_machine *machines, uint32_t count,
             const struct mu_machine_link *link = &machine->links[k];
 
             if (link->interface && !link->is_up) {
-                mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+                mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node,
                                "check the cable and the output of \"ip link\"",
                                "link %lld (%s) is down",
                                (long long)link->number, link->interface);
             }
             if (first && k < first->links_count && link->mtu > 0 &&
                 first->links[k].mtu > 0 && link->mtu != first->links[k].mtu) {
-                mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                                "set the same MTU on all nodes",
                                "link %lld has MTU %lld on this node, but on %s "
                                "it has MTU %lld: large messages might be "
@@ -963,7 +972,7 @@ is_active(const struct mu_finding_view *view, uint32_t primitive,
 static void
 judge_managed_address(const struct mu_finding_view *view,
                       const struct mu_machine *machine, const char *address,
-                      struct mu_findings *findings)
+                      struct mu_diagnostics *findings)
 {
     const struct mu_config *config = view->snapshot->config;
 
@@ -973,7 +982,7 @@ judge_managed_address(const struct mu_finding_view *view,
 
         if (ip && strcmp(ip, address) == 0 &&
             !is_active(view, i, machine->node)) {
-            mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+            mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node,
                            "remove the IP address from this node; only the "
                            "cluster may assign it",
                            "the node has the address %s, which belongs to "
@@ -987,7 +996,7 @@ judge_managed_address(const struct mu_finding_view *view,
 static void
 judge_addresses(const struct mu_finding_view *view,
                 const struct mu_machine *machines, uint32_t count,
-                struct mu_findings *findings)
+                struct mu_diagnostics *findings)
 {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t k = 0; k < machines[i].addresses_count; k++) {
@@ -998,7 +1007,7 @@ judge_addresses(const struct mu_finding_view *view,
             for (uint32_t m = 0; m < i && !machines[m].is_remote; m++) {
                 for (uint32_t n = 0; n < machines[m].addresses_count; n++) {
                     if (strcmp(machines[m].addresses[n], address) == 0) {
-                        mu_finding_add(findings, MU_RISK_HIGH, machines[i].node,
+                        mu_finding_add(findings, MU_SEVERITY_ERROR, machines[i].node,
                                        "remove the IP address from one of the "
                                        "two nodes",
                                        "duplicate address: %s is also assigned "
@@ -1014,7 +1023,7 @@ judge_addresses(const struct mu_finding_view *view,
 void
 mu_finding_judge_machines(const struct mu_finding_view *view,
                           const struct mu_machine *machines, uint32_t count,
-                          struct mu_findings *findings)
+                          struct mu_diagnostics *findings)
 {
     uint32_t members = 0;
 
@@ -1037,7 +1046,7 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         judge_disks(machine, findings);
         if (machine->hostname && !machine->is_remote &&
             strcmp(machine->hostname, machine->node) != 0) {
-            mu_finding_add(findings, MU_RISK_LOW, machine->node,
+            mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                            "use hostnamectl to set the host name to the node's "
                            "name in corosync.conf",
                            "the host name \"%s\" differs from the node name: "
@@ -1046,7 +1055,7 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         }
         for (uint32_t k = 0; k < machine->units_count; k++) {
             mu_finding_add(
-                findings, MU_RISK_HIGH, machine->node,
+                findings, MU_SEVERITY_ERROR, machine->node,
                 mu_text_make(findings->arena, "systemctl disable %s",
                              machine->units[k]),
                 "unit %s is managed by the cluster but also enabled in "
@@ -1059,7 +1068,9 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
     judge_pace(machines, members, findings);
     judge_links(machines, members, findings);
     judge_addresses(view, machines, count, findings);
+    mu_diagnostic_classify(findings, MU_CODE_NODE);
     if (view->leases) {
         mu_finding_lease_check_machines(view->leases, machines, members, findings);
+        mu_diagnostic_classify(findings, MU_CODE_SELF_FENCING);
     }
 }

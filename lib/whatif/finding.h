@@ -13,16 +13,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/diagnostic.h"
 #include "base/vec.h"
 #include "model/snapshot.h"
 #include "sched/plan.h"
 #include "whatif/leases.h"
-
-enum mu_risk {
-    MU_RISK_HIGH,   /* A failover will fail, or data is in danger. */
-    MU_RISK_MEDIUM, /* Something will be slower or weaker than intended. */
-    MU_RISK_LOW,    /* Worth knowing. */
-};
 
 /* An agent that a machine cannot run. */
 struct mu_machine_agent {
@@ -108,19 +103,6 @@ struct mu_machine {
     const struct mu_machine_guard *guard;   /* Null: unknown. */
 };
 
-struct mu_finding {
-    enum mu_risk risk;
-    const char *what;   /* Node, resource or option that it is about. */
-    const char *text;   /* What was found, and what may come of it. */
-    const char *remedy; /* What to do. */
-    MU_VEC(const char *) nodes; /* All that share it; see mu_finding_merge(). */
-};
-
-struct mu_findings {
-    struct mu_arena *arena; /* Owns the texts; set by the caller. */
-    MU_VEC(struct mu_finding) list;
-};
-
 /* The cluster as the judges see it. */
 struct mu_finding_view {
     const struct mu_snapshot *snapshot;
@@ -141,25 +123,26 @@ struct mu_finding_view mu_finding_look(struct mu_arena *arena,
 /* Adds what 'machines' (as many as 'count') say to 'findings'. */
 void mu_finding_judge_machines(const struct mu_finding_view *view,
                                const struct mu_machine *machines,
-                               uint32_t count, struct mu_findings *findings);
+                               uint32_t count, struct mu_diagnostics *findings);
 
 /* Adds what can be said without asking a machine: fence devices, and times that
  * do not fit together. */
 void mu_finding_judge_config(const struct mu_finding_view *view,
-                             struct mu_findings *findings);
+                             struct mu_diagnostics *findings);
 
 /* Makes one finding of those that differ only in their node. Its 'what' is the
  * first of its 'nodes'; a finding that is not about a node has none. */
 void mu_finding_merge(const struct mu_finding_view *view,
-                      struct mu_findings *findings);
+                      struct mu_diagnostics *findings);
 
 /* Sorts by risk; what was found first stays first. */
-void mu_finding_sort(struct mu_findings *findings);
+void mu_finding_sort(struct mu_diagnostics *findings);
 
-/* Adds one; for the judges. 'format' is the text. */
+/* Adds a finding and returns it. 'format' is the message. Without 'advice', the caller sets a
+ * command. The risk is an error if a failover will fail or data is in danger. */
 MU_PRINTF(5, 6)
-void mu_finding_add(struct mu_findings *findings, enum mu_risk risk,
-                    const char *what, const char *remedy, const char *format,
-                    ...);
+struct mu_diagnostic *mu_finding_add(struct mu_diagnostics *findings, enum mu_severity risk,
+                                     const char *what, const char *advice, const char *format,
+                                     ...);
 
 #endif /* MU_WHATIF_FINDING_H */

@@ -8,7 +8,7 @@
 #include "whatif/fenceable.h"
 
 static void
-node_check(const struct mu_leases *leases, uint32_t node, struct mu_findings *findings)
+node_check(const struct mu_leases *leases, uint32_t node, struct mu_diagnostics *findings)
 {
     const struct mu_fenceable means = {.snapshot = leases->snapshot, .leases = leases};
     const struct mu_lease_status *status = &leases->nodes[node].status;
@@ -17,11 +17,11 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_findings *fi
     bool is_fenceable = mu_fenceable_test(&means, node, findings->arena);
 
     if (status->state == MU_LEASE_LAPSED) {
-        mu_finding_add(findings, MU_RISK_HIGH, name,
+        mu_finding_add(findings, MU_SEVERITY_ERROR, name,
                        "run \"journalctl -u muster-guard\" on the node",
                        "the node has no lease and cannot start resources: %s", status->problem);
     } else if (fault && !mu_leases_is_alone(leases, node)) {
-        mu_finding_add(findings, is_fenceable ? MU_RISK_MEDIUM : MU_RISK_HIGH, name,
+        mu_finding_add(findings, is_fenceable ? MU_SEVERITY_WARNING : MU_SEVERITY_ERROR, name,
                        is_fenceable
                            ? "until the cause is fixed, only a fence device can fence the node"
                            : "until the cause is fixed, its resources are not recovered if it "
@@ -31,20 +31,20 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_findings *fi
 }
 
 void
-mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_findings *findings)
+mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_diagnostics *findings)
 {
     const struct mu_leases_absences missing = mu_leases_list_absences(leases, findings->arena);
 
     for (uint32_t i = 0; i < missing.count; i++) {
         const struct mu_leases_absence *one = &missing.items[i];
 
-        mu_finding_add(findings, MU_RISK_MEDIUM, one->node ? one->node : one->title, one->remedy,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, one->node ? one->node : one->title, one->remedy,
                        "%s%s", one->node ? "muster-guard " : "", one->text);
     }
 }
 
 void
-mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_findings *findings)
+mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_diagnostics *findings)
 {
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_status_node *node = &leases->snapshot->status->nodes[i];
@@ -56,13 +56,13 @@ mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_findings 
                                                   findings->arena);
         }
         if (advice.text) {
-            mu_finding_add(findings, MU_RISK_LOW, node->name, advice.remedy, "%s", advice.text);
+            mu_finding_add(findings, MU_SEVERITY_NOTICE, node->name, advice.remedy, "%s", advice.text);
         }
     }
 }
 
 void
-mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings)
+mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_diagnostics *findings)
 {
     bool has_third_voter = mu_guard_has_third_voter(leases->terms);
 
@@ -97,13 +97,13 @@ shared_storage_find(const struct mu_config *config)
 
 void
 mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
-                            struct mu_findings *findings)
+                            struct mu_diagnostics *findings)
 {
     const char *storage = shared_storage_find(leases->snapshot->config);
     int64_t outage_ms = mu_leases_get_times(leases, MU_CONFIG_NONE).outage_ms;
 
     if (site.links_count == 1 && leases->terms->disks_count == 0 && outage_ms > 0) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, site.what,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, site.what,
                        "add a second link (ring1_addr in corosync.conf), or raise "
                        "self-fencing-outage",
                        "Corosync has only one link: if its switch fails for more than %s, every "
@@ -111,7 +111,7 @@ mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_si
                        mu_seconds_format(findings->arena, outage_ms));
     }
     if (site.is_virtual && storage) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, site.what,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, site.what,
                        "if that storage is shared, fence with fence_scsi or with the agent of the "
                        "hypervisor instead of self-fencing",
                        "no lease covers a paused virtual machine: once resumed, it can write to "
@@ -121,23 +121,23 @@ mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_si
 }
 
 static void
-host_check(const struct mu_machine *machine, struct mu_findings *findings)
+host_check(const struct mu_machine *machine, struct mu_diagnostics *findings)
 {
     const struct mu_machine_guard *guard = machine->guard;
 
     if (guard->is_off_at_boot) {
-        mu_finding_add(findings, MU_RISK_HIGH, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node,
                        "systemctl unmask muster-guard",
                        "the unit muster-guard is masked: after a reboot, the node is not "
                        "armed and grants no leases");
     }
     if (guard->is_sbd_enabled) {
-        mu_finding_add(findings, MU_RISK_HIGH, machine->node, "systemctl disable sbd",
+        mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node, "systemctl disable sbd",
                        "the unit sbd is enabled: after a reboot, sbd has the watchdog and the "
                        "node is not armed");
     }
     if (guard->runtime_watchdog) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        "set RuntimeWatchdogSec=0 in systemd-system.conf(5), or give muster-guard "
                        "another watchdog",
                        "systemd opens the watchdog (RuntimeWatchdogSec=%s): the node cannot be "
@@ -145,7 +145,7 @@ host_check(const struct mu_machine *machine, struct mu_findings *findings)
                        guard->runtime_watchdog);
     }
     if (guard->has_kdump) {
-        mu_finding_add(findings, MU_RISK_LOW, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                        "if you need crash dumps, make the crash kernel load the watchdog driver "
                        "and feed the watchdog",
                        "kdump is loaded: after a kernel panic, a hardware watchdog resets the "
@@ -155,17 +155,17 @@ host_check(const struct mu_machine *machine, struct mu_findings *findings)
 
 static void
 sbd_check(const struct mu_machine *machine, const struct mu_machine *first,
-          struct mu_findings *findings)
+          struct mu_diagnostics *findings)
 {
     const struct mu_machine_guard *guard = machine->guard;
     const char *path = guard->sbd_path ? guard->sbd_path : "/etc/default/sbd";
     const char *edit = mu_text_make(findings->arena, "edit %s", path);
 
     if (guard->sbd_problem) {
-        mu_finding_add(findings, MU_RISK_MEDIUM, machine->node, edit, "%s", guard->sbd_problem);
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node, edit, "%s", guard->sbd_problem);
     }
     for (uint32_t i = 0; i < guard->sbd_ignored_count; i++) {
-        mu_finding_add(findings, MU_RISK_LOW, machine->node,
+        mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                        mu_text_make(findings->arena, "remove the setting from %s", path), "%s",
                        guard->sbd_ignored[i]);
     }
@@ -176,7 +176,7 @@ sbd_check(const struct mu_machine *machine, const struct mu_machine *first,
             const struct mu_pair *other = &first->guard->sbd_settings[k];
 
             if (strcmp(own->name, other->name) == 0 && strcmp(own->value, other->value) != 0) {
-                mu_finding_add(findings, MU_RISK_MEDIUM, machine->node,
+                mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                                mu_text_make(findings->arena, "make %s the same on all nodes", path),
                                "%s is %s on this node, but %s on %s", own->name, own->value,
                                other->value, first->node);
@@ -199,7 +199,7 @@ is_guarded(const struct mu_leases *leases, const char *name)
 
 void
 mu_finding_lease_check_machines(const struct mu_leases *leases, const struct mu_machine *machines,
-                                uint32_t count, struct mu_findings *findings)
+                                uint32_t count, struct mu_diagnostics *findings)
 {
     const struct mu_machine *first = NULL;
 

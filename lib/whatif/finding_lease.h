@@ -7,18 +7,18 @@
 #include "whatif/finding.h"
 
 /* Adds what the configuration and the reports of the guards show. */
-void mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_findings *findings);
+void mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_diagnostics *findings);
 
 /* The part of that which concerns missing grants. */
-void mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_findings *findings);
+void mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_diagnostics *findings);
 
 /* Adds the watchdogs that make a failover slower. They are no fault: the wait allows for them. */
-void mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_findings *findings);
+void mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_diagnostics *findings);
 
 /* Adds what the machines that have answered show. */
 void mu_finding_lease_check_machines(const struct mu_leases *leases,
                                      const struct mu_machine *machines, uint32_t count,
-                                     struct mu_findings *findings);
+                                     struct mu_diagnostics *findings);
 
 /* What decides whether leases suit a site. */
 struct mu_finding_site {
@@ -29,6 +29,6 @@ struct mu_finding_site {
 
 /* Adds the risks that self-fencing has at this site even when it works. */
 void mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
-                                 struct mu_findings *findings);
+                                 struct mu_diagnostics *findings);
 
 #endif /* MU_WHATIF_FINDING_LEASE_H */

@@ -169,8 +169,8 @@ mu_accounts_warn_new(struct mu_tool *tool, struct mu_span before, const struct m
     old_count = report.count;
     check_all(stored, after, &report);
     for (size_t i = 0; i < report.count; i++) {
-        if (mu_index_add(&known, report.items[i].text, 0) && i >= old_count) {
-            mu_tool_warn(tool, "%s", report.items[i].text);
+        if (mu_index_add(&known, report.items[i].message, 0) && i >= old_count) {
+            mu_tool_warn(tool, "%s", report.items[i].message);
         }
     }
     mu_doc_free(stored);

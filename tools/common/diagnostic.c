@@ -6,11 +6,13 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "show/diagnostic.h"
 #include "tools/common/output.h"
+#include "tools/common/table.h"
 
 /* Shows the line with a caret under the word. */
 static void
-tell_place(const char *text, const struct mu_report_message *message)
+tell_place(const char *text, const struct mu_diagnostic *message)
 {
     unsigned line = 1;
     char shown[512];
@@ -39,25 +41,26 @@ mu_diagnostic_annotate(const struct mu_tool *tool, json_t *fields)
                                          fields ? fields : json_object()));
 }
 
-static json_t *
-position_build(unsigned number)
+void
+mu_diagnostic_add(const struct mu_tool *tool, const struct mu_diagnostic *message)
 {
-    return number > 0 ? json_integer(number) : json_null();
+    mu_diagnostic_annotate(tool, json_pack("{s:[o]}", "diagnostics",
+                                           mu_diagnostic_build(message, MU_DIAGNOSTIC_INPUT)));
 }
 
 void
-mu_diagnostic_add(const struct mu_tool *tool, const struct mu_report_message *message)
+mu_diagnostic_write(const struct mu_diagnostic *one, const char *subject, unsigned width,
+                    struct mu_text_buffer *text)
 {
-    static const char *const severities[] = {
-        [MU_REPORT_INFO] = "info", [MU_REPORT_WARNING] = "warning", [MU_REPORT_ERROR] = "error"};
+    const char *line =
+        subject ? mu_text_make(text->arena, "%s: %s", subject, one->message) : one->message;
 
-    mu_diagnostic_annotate(
-        tool, json_pack("{s:[{s:s, s:s, s:o, s:o, s:o, s:s?, s:s?, s:s?}]}", "diagnostics",
-                        "severity", severities[message->severity], "text", message->text,
-                        "line", position_build(message->line),
-                        "column", position_build(message->column),
-                        "width", position_build(message->width), "object", message->object,
-                        "name", message->name, "suggestion", message->nearest));
+    mu_text_buffer_add(text, "%s", width > 0 ? "  " : line);
+    if (width > 0) {
+        mu_table_wrap(line, 2, 6, width, text);
+    }
+    mu_text_buffer_add(text, "\n%*sremedy: %s\n", width > 0 ? 4 : 8, "",
+                       mu_diagnostic_get_remedy(one));
 }
 
 int
@@ -82,10 +85,10 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
     size_t errors = 0;
 
     for (size_t i = 0; i < report->count; i++) {
-        const struct mu_report_message *one = &report->items[i];
+        const struct mu_diagnostic *one = &report->items[i];
         char place[320] = "";
 
-        if (one->severity == MU_REPORT_ERROR && ++errors > MU_REPORT_TOLD_MAX) {
+        if (one->severity == MU_SEVERITY_ERROR && ++errors > MU_REPORT_TOLD_MAX) {
             continue;
         }
         mu_diagnostic_add(tool, one);
@@ -97,24 +100,24 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
             mu_text_format(place, sizeof(place), "%s: ", thing);
         }
         switch (one->severity) {
-        case MU_REPORT_INFO:
-            mu_tool_say(tool, "%s%s", place, one->text);
+        case MU_SEVERITY_NOTICE:
+            mu_tool_say(tool, "%s%s", place, one->message);
             break;
-        case MU_REPORT_WARNING:
-            mu_tool_warn(tool, "%s%s%s%s%s", place, one->text,
-                         one->nearest ? "; did you mean \"" : "",
-                         one->nearest ? one->nearest : "",
-                         one->nearest ? "\"?" : "");
+        case MU_SEVERITY_WARNING:
+            mu_tool_warn(tool, "%s%s%s%s%s", place, one->message,
+                         one->remedies.suggestion ? "; did you mean \"" : "",
+                         one->remedies.suggestion ? one->remedies.suggestion : "",
+                         one->remedies.suggestion ? "\"?" : "");
             break;
-        case MU_REPORT_ERROR:
-            (void)mu_tool_fail(tool, "%s%s%s%s%s", place, one->text,
-                               one->nearest ? "; did you mean \"" : "",
-                               one->nearest ? one->nearest : "",
-                               one->nearest ? "\"?" : "; nothing was changed");
+        case MU_SEVERITY_ERROR:
+            (void)mu_tool_fail(tool, "%s%s%s%s%s", place, one->message,
+                               one->remedies.suggestion ? "; did you mean \"" : "",
+                               one->remedies.suggestion ? one->remedies.suggestion : "",
+                               one->remedies.suggestion ? "\"?" : "; nothing was changed");
             break;
         }
         if (one->line > 0 && isatty(STDERR_FILENO) &&
-            one->severity == MU_REPORT_ERROR) {
+            one->severity == MU_SEVERITY_ERROR) {
             tell_place(text, one);
         }
     }

@@ -238,7 +238,7 @@ mu_forecast_return(struct mu_tool *tool, const struct mu_doc *cib,
     mu_report_init(&report, &tool->arena);
     code = mu_edit_clear(cleared, id, NULL, &report)
                ? mu_tool_fail(tool, "%s: %s", id,
-                              report.count ? report.items[0].text
+                              report.count ? report.items[0].message
                                            : "cannot remove its move and ban "
                                              "constraints")
                : mu_forecast_make(tool, cleared, &later);

@@ -207,7 +207,7 @@ print_objects(struct mu_tool *tool, const struct mu_doc *doc,
     mu_text_buffer_init(&text, &tool->arena);
     if (mu_crm_print(doc, &everything, &options, &report, &text)) {
         return mu_tool_fail(tool, "cannot show the configuration: %s",
-                            report.count ? report.items[0].text : "unknown");
+                            report.count ? report.items[0].message : "unknown");
     }
     split(tool, text.data ? text.data : "", ret_paragraphs);
     return MU_TOOL_OK;

@@ -77,7 +77,7 @@ mu_validate_warn_read(struct mu_tool *tool, const char *thing,
 
     for (uint32_t i = 0; i < config->warnings_count; i++) {
         lines[i] = mu_text_make(&tool->arena, "line %u: %s", config->warnings[i].line,
-                                config->warnings[i].text);
+                                config->warnings[i].message);
     }
     mu_tool_warn_all(tool, thing, lines, config->warnings_count);
 }
@@ -95,13 +95,13 @@ mu_validate_warn(struct mu_tool *tool, const char *thing, const struct mu_doc *d
     mu_index_init(&said, &tool->arena);
     mu_validate_warn_read(tool, thing, config);
     for (uint32_t i = 0; i < config->warnings_count; i++) {
-        (void)mu_index_add(&said, config->warnings[i].text, 0);
+        (void)mu_index_add(&said, config->warnings[i].message, 0);
     }
     (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is told. */
     for (size_t i = 0; i < report.count; i++) {
-        if (mu_index_add(&said, report.items[i].text, 0) &&
+        if (mu_index_add(&said, report.items[i].message, 0) &&
             ++count <= WARNINGS_COUNT_MAX) {
-            mu_tool_warn(tool, "%s: %s", thing, report.items[i].text);
+            mu_tool_warn(tool, "%s: %s", thing, report.items[i].message);
         }
     }
     warn_more(tool, count);
@@ -123,13 +123,13 @@ warn_new(struct mu_tool *tool, struct mu_validate_options options,
     (void)(mu_validate(&rules, after, &options, &new) != 0); /* It is told. */
     mu_index_init(&known, &tool->arena);
     for (size_t i = 0; i < old.count; i++) {
-        (void)mu_index_add(&known, old.items[i].text, 0);
+        (void)mu_index_add(&known, old.items[i].message, 0);
     }
     for (size_t i = 0; i < new.count; i++) {
-        if (mu_index_add(&known, new.items[i].text, 0) &&
+        if (mu_index_add(&known, new.items[i].message, 0) &&
             ++count <= WARNINGS_COUNT_MAX) {
             mu_diagnostic_add(tool, &new.items[i]);
-            mu_tool_warn(tool, "%s", new.items[i].text);
+            mu_tool_warn(tool, "%s", new.items[i].message);
         }
     }
     warn_more(tool, count);
@@ -144,7 +144,7 @@ mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const char 
     mu_report_init(&report, &tool->arena);
     if (mu_verify_config(doc, &(struct mu_verify_options){0}, &report) < 0) {
         for (size_t i = 0; i < report.count && count < MU_REPORT_TOLD_MAX; i++) {
-            if (report.items[i].severity == MU_REPORT_ERROR) {
+            if (report.items[i].severity == MU_SEVERITY_ERROR) {
                 mu_diagnostic_add(tool, &report.items[i]);
                 count++;
             }
@@ -152,7 +152,7 @@ mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const char 
     }
     if (count == 0) {
         mu_diagnostic_add(tool,
-                          &(struct mu_report_message){.severity = MU_REPORT_ERROR, .text = text});
+                          &(struct mu_diagnostic){.severity = MU_SEVERITY_ERROR, .message = text});
     }
 }
 

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "explain/why.h"
+#include "show/diagnostic.h"
 #include "show/hazard.h"
 #include "sys/hypervisor.h"
 #include "tools/common/audit_run.h"
+#include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/job_loss.h"
 #include "tools/common/live.h"
@@ -31,7 +33,7 @@ struct report {
     const json_t *shown[2]; /* The last rows about a remote node: its failure, its standby. */
     const struct mu_snapshot *snapshot;
     json_t *jobs; /* That run now; null: none, or a file is looked at. */
-    struct mu_findings warnings; /* What no single event shows. */
+    struct mu_diagnostics warnings; /* What no single event shows. */
     struct mu_text_buffer text;
 };
 
@@ -94,7 +96,6 @@ static void
 print_json(const struct report *report)
 {
     json_t *events = json_array();
-    json_t *warnings = json_array();
     json_t *answer;
 
     for (uint32_t i = 0; i < report->count; i++) {
@@ -107,13 +108,9 @@ print_json(const struct report *report)
                        "survives", report->run->summary.figure, "nodes",
                        (int)report->run->audit->members, "votes",
                        (int)report->run->audit->votes, "events", events);
-    for (size_t i = 0; i < report->warnings.list.count; i++) {
-        const struct mu_finding *one = &report->warnings.list.items[i];
-
-        (void)json_array_append_new(
-            warnings, json_pack("{s:s, s:s}", "text", one->text, "remedy", one->remedy));
-    }
-    (void)json_object_set_new(answer, "warnings", warnings);
+    (void)json_object_set_new(answer, "warnings",
+                              mu_diagnostic_build_all(report->warnings.items,
+                                                      report->warnings.count, MU_DIAGNOSTIC_FINDING));
     mu_tool_print_json(answer);
     json_decref(answer);
 }
@@ -276,29 +273,21 @@ section_of(const struct report *report, uint32_t index)
 static void
 guards_check(struct report *report)
 {
-    struct mu_findings found = {.arena = report->warnings.arena};
+    mu_finding_lease_check_guards(report->run->audit->leases, &report->warnings);
+    mu_finding_lease_note_timing(report->run->audit->leases, &report->warnings);
+    for (size_t i = 0; i < report->warnings.count; i++) {
+        struct mu_diagnostic *one = &report->warnings.items[i];
 
-    mu_finding_lease_check_guards(report->run->audit->leases, &found);
-    mu_finding_lease_note_timing(report->run->audit->leases, &found);
-    for (size_t i = 0; i < found.list.count; i++) {
-        const struct mu_finding *one = &found.list.items[i];
-
-        mu_finding_add(&report->warnings, one->risk, one->what, one->remedy, "%s: %s", one->what,
-                       one->text);
+        one->message = mu_text_make(report->warnings.arena, "%s: %s", one->object, one->message);
     }
 }
 
 static void
 write_warnings(struct report *report)
 {
-    for (size_t i = 0; i < report->warnings.list.count; i++) {
-        const struct mu_finding *one = &report->warnings.list.items[i];
-
-        mu_text_buffer_add(&report->text, "%s  ", i == 0 ? "\nLimits of self-fencing\n" : "");
-        mu_table_wrap(one->text, 2, INDENT + 2, report->tool->width, &report->text);
-        mu_text_buffer_add(&report->text, "\n%*s", INDENT, "");
-        mu_table_wrap(one->remedy, INDENT, INDENT + 2, report->tool->width, &report->text);
-        mu_text_buffer_add(&report->text, "\n");
+    for (size_t i = 0; i < report->warnings.count; i++) {
+        mu_text_buffer_add(&report->text, "%s", i == 0 ? "\nLimits of self-fencing\n" : "");
+        mu_diagnostic_write(&report->warnings.items[i], NULL, report->tool->width, &report->text);
     }
 }
 
@@ -399,6 +388,7 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
             (struct mu_finding_site){"cluster", facts.links_count, mu_hypervisor_is_present()},
             &report.warnings);
     }
+    mu_diagnostic_classify(&report.warnings, MU_CODE_SELF_FENCING);
     order_make(&report);
     if (tool->is_json) {
         print_json(&report);

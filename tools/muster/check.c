@@ -12,10 +12,12 @@
 #include "base/text.h"
 #include "crm/remote_check.h"
 #include "sched/sched.h"
+#include "show/diagnostic.h"
 #include "show/hazard.h"
 #include "tools/common/accounts.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
+#include "tools/common/diagnostic.h"
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/machines.h"
@@ -27,9 +29,6 @@
 #include "whatif/finding.h"
 #include "whatif/finding_lease.h"
 
-/* The remedy of a finding that validation reports, followed by the object's ID if any. */
-static const char edit_command[] = "muster configure edit";
-
 enum { NODES_NAMED_MAX = 8, NAMES_LENGTH_MAX = 240 };
 
 struct check {
@@ -38,8 +37,8 @@ struct check {
     struct mu_machine machines[MU_NODES_COUNT_MAX];
     uint32_t machines_count;
     json_t *answers; /* What the machines point into; null without them. */
-    struct mu_findings findings;
-    struct mu_findings notes;   /* They do not affect the exit status. */
+    struct mu_diagnostics findings;
+    struct mu_diagnostics notes;   /* They do not affect the exit status. */
     struct mu_acl_lines access; /* Who may do what. */
 };
 
@@ -272,19 +271,16 @@ judge_language(struct check *check, const struct mu_doc *doc)
     (void)(mu_validate(&rules, doc, &options, &report) != 0);
     mu_accounts_check(check->tool, doc, &report);
     for (size_t i = 0; i < report.count; i++) {
-        const char *object = report.items[i].object;
-        const char *remedy = object ? mu_text_make(&check->tool->arena, "%s %s", edit_command, object)
-                                    : edit_command;
+        struct mu_diagnostic one = report.items[i];
+        struct mu_diagnostics *list =
+            one.severity == MU_SEVERITY_NOTICE ? &check->notes : &check->findings;
 
-        if (report.items[i].reason == MU_REPORT_REASON_AGENT && has_remote_machine(check)) {
-            continue;
+        one.remedies.command = mu_text_make(list->arena, "muster configure edit%s%s",
+                                            one.object ? " " : "", one.object ? one.object : "");
+        one.object = "configuration";
+        if (one.code != MU_CODE_AGENT || !has_remote_machine(check)) {
+            *mu_vec_add(list->arena, list) = one;
         }
-        mu_finding_add(report.items[i].severity == MU_REPORT_INFO ? &check->notes : &check->findings,
-                       report.items[i].severity == MU_REPORT_ERROR
-                           ? MU_RISK_HIGH
-                           : MU_RISK_MEDIUM,
-                       "configuration", remedy, "%s",
-                       report.items[i].text);
     }
 }
 
@@ -294,46 +290,18 @@ judge_probes(struct check *check)
     const char *text = mu_remote_check_probes(check->snapshot->config, &check->tool->arena);
 
     if (text) {
-        mu_finding_add(&check->findings, MU_RISK_LOW, "configuration",
+        mu_finding_add(&check->findings, MU_SEVERITY_NOTICE, "configuration",
                        "name the nodes of each resource in a location constraint with "
                        "resource-discovery=exclusive",
-                       "%s", text);
+                       "%s", text)
+            ->code = MU_CODE_CONFIGURATION;
     }
-}
-
-static const char *
-risk_word(enum mu_risk risk)
-{
-    switch (risk) {
-    case MU_RISK_HIGH:
-        return "high";
-    case MU_RISK_MEDIUM:
-        return "medium";
-    case MU_RISK_LOW:
-        return "low";
-    }
-    return "?";
 }
 
 static json_t *
-findings_json(const struct mu_findings *findings)
+findings_json(const struct mu_diagnostics *findings)
 {
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < findings->list.count; i++) {
-        const struct mu_finding *one = &findings->list.items[i];
-        json_t *shared = json_array();
-
-        for (size_t k = 0; k < one->nodes.count; k++) {
-            (void)json_array_append_new(shared,
-                                        json_string(one->nodes.items[k]));
-        }
-        (void)json_array_append_new(
-            list, json_pack("{s:s, s:s, s:s, s:s, s:o}", "risk",
-                            risk_word(one->risk), "what", one->what, "text",
-                            one->text, "remedy", one->remedy, "nodes", shared));
-    }
-    return list;
+    return mu_diagnostic_build_all(findings->items, findings->count, MU_DIAGNOSTIC_FINDING);
 }
 
 static void
@@ -358,33 +326,29 @@ print_json(const struct check *check)
 
 /* A 'label' takes the place of the risk. */
 static void
-findings_print(const struct mu_findings *findings, const char *label)
+findings_print(const struct mu_diagnostics *findings, const char *label)
 {
-    for (size_t i = 0; i < findings->list.count; i++) {
-        const struct mu_finding *one = &findings->list.items[i];
+    for (size_t i = 0; i < findings->count; i++) {
+        const struct mu_diagnostic *one = &findings->items[i];
         bool are_many = one->nodes.count > NODES_NAMED_MAX;
+        const char *subject = are_many ? mu_name_ranges_format(findings->arena, one->nodes.items,
+                                                               one->nodes.count, NAMES_LENGTH_MAX)
+                                       : one->object;
+        struct mu_text_buffer text = {.arena = findings->arena};
 
-        mu_output_format("\n%-6s  %s", label ? label : risk_word(one->risk),
-                         are_many ? mu_name_ranges_format(findings->arena, one->nodes.items,
-                                                          one->nodes.count, NAMES_LENGTH_MAX)
-                                  : one->what);
         for (size_t k = 1; k < one->nodes.count && !are_many; k++) {
-            mu_output_format(", %s", one->nodes.items[k]);
+            subject = mu_text_make(findings->arena, "%s, %s", subject, one->nodes.items[k]);
         }
-        mu_output_format(": %s\n", one->text);
-        if (strncmp(one->remedy, edit_command, strlen(edit_command)) != 0) {
-            mu_output_format("        %s\n", one->remedy);
-        } else if (!strstr(one->text, "; ")) {
-            /* Else the validation message ends with a more specific remedy. */
-            mu_output_format("        to correct the configuration, run: %s\n", one->remedy);
-        }
+        mu_diagnostic_write(one, subject, 0, &text);
+        mu_output_format("\n%-6s  ", label ? label : mu_diagnostic_risks[one->severity]);
+        mu_output_print(text.data);
     }
 }
 
 static void
 write_findings(const struct check *check)
 {
-    const struct mu_findings *findings = &check->findings;
+    const struct mu_diagnostics *findings = &check->findings;
     uint32_t answered = 0;
 
     if (check->tool->is_json) {
@@ -397,10 +361,10 @@ write_findings(const struct check *check)
     if (check->tool->file) {
         mu_output_format("%zu findings; only the configuration in the file was "
                          "checked, not the nodes\n",
-                         findings->list.count);
+                         findings->count);
     } else {
         mu_output_format("%zu findings; %u of %u nodes responded\n",
-                         findings->list.count, answered, check->machines_count);
+                         findings->count, answered, check->machines_count);
     }
     findings_print(findings, NULL);
     findings_print(&check->notes, "note");
@@ -456,11 +420,12 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
         mu_finding_sort(&check->findings);
         if (view.leases) {
             mu_finding_lease_note_timing(view.leases, &check->notes);
+            mu_diagnostic_classify(&check->notes, MU_CODE_SELF_FENCING);
             mu_finding_merge(&view, &check->notes);
         }
         check->access = mu_access_lines(tool, edit.doc);
         write_findings(check);
-        code = check->findings.list.count > 0 ? MU_TOOL_WARNED : MU_TOOL_OK;
+        code = check->findings.count > 0 ? MU_TOOL_WARNED : MU_TOOL_OK;
     }
     json_decref(check->answers);
     mu_cib_edit_close(&edit);

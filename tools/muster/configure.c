@@ -17,6 +17,7 @@
 #include "crm/lexer.h"
 #include "model/lease.h"
 #include "model/names.h"
+#include "show/diagnostic.h"
 #include "tools/common/accounts.h"
 #include "tools/common/agents.h"
 #include "tools/common/begin.h"
@@ -129,16 +130,16 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     is_wrong =
         mu_validate(&rules, edit->doc, &options, &report) != 0 && !tool->is_forced;
     for (size_t i = 0; i < report.count; i++) {
-        const struct mu_report_message *one = &report.items[i];
+        const struct mu_diagnostic *one = &report.items[i];
 
         mu_diagnostic_add(tool, one);
-        if (one->severity != MU_REPORT_ERROR || !is_wrong) {
-            mu_tool_warn(tool, "%s", one->text);
+        if (one->severity != MU_SEVERITY_ERROR || !is_wrong) {
+            mu_tool_warn(tool, "%s", one->message);
         } else {
             (void)mu_tool_fail(tool,
                                "%s; nothing was changed (use --force to "
                                "override)",
-                               one->text);
+                               one->message);
         }
     }
     if (is_wrong && kind == MU_KIND_PRIMITIVE) {
@@ -370,27 +371,6 @@ file_open(struct mu_tool *tool, char *path, struct mu_cib_edit *edit)
     return MU_TOOL_OK;
 }
 
-/* One object for programs, also when there is nothing to say. */
-static void
-findings_print(const struct mu_report *report)
-{
-    json_t *findings = json_array();
-    json_t *answer;
-
-    for (size_t i = 0; i < report->count; i++) {
-        const struct mu_report_message *one = &report->items[i];
-
-        (void)json_array_append_new(
-            findings,
-            json_pack("{s:s, s:s?, s:s}", "severity",
-                      one->severity == MU_REPORT_ERROR ? "error" : "warning",
-                      "object", one->object, "text", one->text));
-    }
-    answer = json_pack("{s:o}", "findings", findings);
-    mu_tool_print_json(answer);
-    json_decref(answer);
-}
-
 static bool
 has_remote_node(struct mu_tool *tool, const struct mu_doc *doc)
 {
@@ -416,16 +396,21 @@ verify_language(struct mu_tool *tool, const struct mu_doc *doc)
     int error = mu_validate(&rules, doc, &options, &report);
 
     mu_accounts_check(tool, doc, &report);
-    if (tool->is_json) {
-        findings_print(&report);
+    for (size_t i = 0; i < report.count; i++) {
+        if (report.items[i].severity == MU_SEVERITY_NOTICE) {
+            report.items[i].severity = MU_SEVERITY_WARNING; /* The released JSON has no "info". */
+        }
     }
+    (void)mu_tool_answer(
+        tool, json_pack("{s:o}", "findings",
+                        mu_diagnostic_build_all(report.items, report.count, MU_DIAGNOSTIC_INPUT)));
     for (size_t i = 0; i < report.count && !tool->is_json; i++) {
-        const struct mu_report_message *one = &report.items[i];
+        const struct mu_diagnostic *one = &report.items[i];
 
-        if (one->severity == MU_REPORT_ERROR) {
-            (void)mu_tool_fail(tool, "error: %s", one->text);
+        if (one->severity == MU_SEVERITY_ERROR) {
+            (void)mu_tool_fail(tool, "error: %s", one->message);
         } else {
-            mu_tool_warn(tool, "%s", one->text);
+            mu_tool_warn(tool, "%s", one->message);
         }
     }
     if (error) {
@@ -605,7 +590,7 @@ witness_guard(const struct mu_cib_edit *edit)
         is_old = mu_text_equal_or_null(witness_of(&tool->arena, before), witness);
         mu_doc_free(before);
     }
-    return is_old ? MU_TOOL_OK : mu_tool_fail(tool, "%s", report.items[0].text);
+    return is_old ? MU_TOOL_OK : mu_tool_fail(tool, "%s", report.items[0].message);
 }
 
 int

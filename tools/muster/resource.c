@@ -149,7 +149,7 @@ change_one(struct mu_cib_edit *edit, const struct resource_change *change,
 
         if (mu_muster_is_crm(edit->tool) ||
             (old && mu_text_casecmp(old, "Stopped") == 0 && strcmp(change->role, "Promoted") != 0)) {
-            return mu_report_error(report, MU_REPORT_REASON_VALUE, NULL,
+            return mu_report_error(report, MU_CODE_VALUE, NULL,
                                    "resource \"%.80s\" is not promotable; use \"resource start\" or "
                                    "\"resource stop\"",
                                    id);

@@ -46,9 +46,9 @@ forget(struct mu_cib_edit *edit, void *context)
     /* A remote node whose connection has been deleted usually has no entry. */
     return mu_edit_node_delete(edit->doc, context, &report) &&
                    !(edit->tool->is_forced && report.count > 0 &&
-                     report.items[0].reason == MU_REPORT_REASON_MISSING)
+                     report.items[0].code == MU_CODE_MISSING)
                ? mu_tool_fail(edit->tool, "%s",
-                              report.count > 0 ? report.items[0].text
+                              report.count > 0 ? report.items[0].message
                                                : "refused")
                : MU_TOOL_OK;
 }

@@ -97,10 +97,10 @@ remarks_print(struct mu_tool *tool, const struct mu_doc *doc,
     (void)(mu_validate(&rules, doc, &options, &report) !=
            0); /* It is in the report. */
     for (size_t i = 0; i < report.count; i++) {
-        if (report.items[i].severity == MU_REPORT_ERROR ||
+        if (report.items[i].severity == MU_SEVERITY_ERROR ||
             verbosity >= VERBOSE_ALL) {
             (void)fputs("(crm_verify) \twarning: ", stderr);
-            mu_output_write(stderr, report.items[i].text);
+            mu_output_write(stderr, report.items[i].message);
             (void)fputc('\n', stderr);
         }
     }

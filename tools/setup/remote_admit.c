@@ -202,7 +202,7 @@ entries_add(struct mu_cib_edit *edit, void *context)
             refuse(one, err.text);
         }
         if (one->channel && mu_setup_remote_entry_add(edit->doc, &one->entry, &report)) {
-            refuse(one, report.items[report.count - 1].text);
+            refuse(one, report.items[report.count - 1].message);
         }
     }
     return config ? MU_TOOL_OK : MU_TOOL_FAILED;
