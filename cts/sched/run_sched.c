@@ -952,7 +952,7 @@ why_text(struct scenario *scenario, const struct mu_snapshot *snapshot,
     mu_text_buffer_add(&text, "%s\n", mu_why_instance(&why, instance));
     for (uint32_t node = 0; node <= plan->nodes_count; node++) {
         uint32_t at = node == plan->nodes_count ? MU_PLAN_NONE : node;
-        const char *remedy = mu_why_remedy(&why, instance, at);
+        const char *remedy = mu_why_join(&why, mu_why_remedy(&why, instance, at));
         const char *name = at == MU_PLAN_NONE
                                ? "all"
                                : snapshot->status->nodes[at].name;

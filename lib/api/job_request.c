@@ -24,6 +24,7 @@ struct form {
     json_t *json;
     struct mu_arena *arena;
     struct mu_errbuf *err;
+    const char *field; /* That is being read, or null. */
     int rc;
 };
 
@@ -39,6 +40,7 @@ form_refuse(struct form *form, const char *format, ...)
         (void)mu_text_vformat(text, sizeof(text), format, args);
         va_end(args);
         mu_errbuf_set(form->err, "%s", text);
+        mu_errbuf_set_field(form->err, form->field);
         form->rc = -EINVAL;
     }
 }
@@ -517,11 +519,15 @@ submission_read(struct form *form, const struct mu_api_credentials *credentials,
 
     form_check_names(form);
     form_user(form, credentials, job, &spec);
+    form->field = "command";
     form_script(form, &spec);
     form_command(form, &spec);
+    form->field = NULL;
     form_environment(form, &spec);
     form_paths(form, &spec);
+    form->field = "--need";
     form_needs(form, job);
+    form->field = NULL;
     form_after(form, "after", MU_JOB_AFTER_SUCCESS, job);
     form_after(form, "after_failure", MU_JOB_AFTER_FAILURE, job);
     form_after(form, "after_any", MU_JOB_AFTER_ANY, job);

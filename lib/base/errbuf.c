@@ -22,6 +22,14 @@ mu_errbuf_set(struct mu_errbuf *err, const char *format, ...)
 }
 
 void
+mu_errbuf_set_field(struct mu_errbuf *err, const char *field)
+{
+    if (err) {
+        err->field = field;
+    }
+}
+
+void
 mu_errbuf_wrap(struct mu_errbuf *err, const char *format, ...)
 {
     char inner[MU_ERRBUF_SIZE];

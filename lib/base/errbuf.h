@@ -21,6 +21,9 @@ struct mu_errbuf {
 /* Sets the sentence and forgets the position and the field. */
 MU_PRINTF(2, 3) void mu_errbuf_set(struct mu_errbuf *err, const char *format, ...);
 
+/* Sets the field that the sentence is about. */
+void mu_errbuf_set_field(struct mu_errbuf *err, const char *field);
+
 /* Puts "PREFIX: " in front of the sentence; the position stays. */
 MU_PRINTF(2, 3)
 void mu_errbuf_wrap(struct mu_errbuf *err, const char *format, ...);

@@ -159,14 +159,15 @@ mu_schedule_check_values(const struct mu_config *config, uint32_t index,
     const struct mu_schedule_place place = {
         .config = config, .resource = index, .now_ms = options->now_ms};
     struct mu_schedule schedule;
-    mu_schedule_faults faults;
+    struct mu_diagnostics faults;
 
     if (!options->zones || !mu_schedule_config_is_schedule(&config->resources[index])) {
         return;
     }
     faults = mu_schedule_config_find_faults(&reader, config, index);
     for (size_t i = 0; i < faults.count; i++) {
-        (void)mu_report_error(report, MU_CODE_VALUE, NULL, "%s", faults.items[i]);
+        (void)mu_report_error(report, MU_CODE_VALUE, NULL, "%s", faults.items[i].message);
+        mu_report_set_name(report, report->count - 1, faults.items[i].field);
     }
     if (mu_schedule_config_read(&reader, &place, &schedule) == 0) {
         doubts_check(&schedule, config->resources[index].id, options, report);

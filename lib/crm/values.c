@@ -134,6 +134,9 @@ value_check(struct mu_report *report, const struct mu_option *option,
     int result = value_validate(report, option, name, value, word);
 
     mu_report_set_name(report, first, name);
+    if (result < 0) {
+        report->items[first].value = mu_arena_strdup(report->arena, value);
+    }
     return result;
 }
 
@@ -354,6 +357,8 @@ mu_values_check(struct mu_report *report, enum mu_kind kind,
             if (option && value_check(report, option, name,
                                       mu_doc_attribute_value(element, i),
                                       mu_doc_origin(element, name)) < 0) {
+                report->items[report->count - 1].operation =
+                    mu_arena_strdup(report->arena, mu_doc_get(element, "name"));
                 result = -EBADMSG;
             }
         }

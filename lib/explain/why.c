@@ -458,7 +458,7 @@ mu_why_kept(const struct mu_why *why, uint32_t instance)
     return "it is unmanaged";
 }
 
-const char *
+struct mu_why_remedies
 mu_why_release(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
@@ -467,27 +467,30 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
     const char *bundle = mu_why_bundle_of(why, instance);
 
     if (why->plan->lacks_fence_device) {
-        return "configure a fence device (\"muster ra list stonith\" lists the agents); or: muster "
-               "configure property self-fencing=true";
+        return (struct mu_why_remedies){
+            .items = {"configure a fence device (\"muster ra list stonith\" lists the agents)",
+                      "muster configure property self-fencing=true"},
+            .count = 2};
     }
     if (node && about->is_blocked) {
-        return mu_text_make(why->arena, "muster resource cleanup %s %s",
-                            about->id, node);
+        return mu_why_cleanup(why, about->id, node);
     }
     if (node && why->plan->nodes_before[about->current].is_in_maintenance) {
-        return mu_text_make(why->arena, "muster node ready %s", node);
+        return mu_why_single(mu_text_make(why->arena, "muster node ready %s", node));
     }
     if (about->is_in_maintenance) {
-        return why->snapshot->config->options.maintenance_mode
-                   ? "muster maintenance off"
-                   : mu_text_make(why->arena, "muster maintenance off %s",
-                                  bundle ? bundle : about->id);
+        return mu_why_single(
+            why->snapshot->config->options.maintenance_mode
+                ? "muster maintenance off"
+                : mu_text_make(why->arena, "muster maintenance off %s",
+                               bundle ? bundle : about->id));
     }
     if (about->is_removed ||
         (node && why->snapshot->status->nodes[about->current].is_held)) {
-        return NULL;
+        return mu_why_single(NULL);
     }
-    return mu_text_make(why->arena, "muster resource manage %s", bundle ? bundle : about->id);
+    return mu_why_single(
+        mu_text_make(why->arena, "muster resource manage %s", bundle ? bundle : about->id));
 }
 
 /* Returns a score as people write it. */
@@ -634,29 +637,29 @@ enum {
     CHAIN_LENGTH_MAX = 64,
 };
 
-/* The one step that makes 'node' able to run 'instance'; null when there is
+/* The one step that makes 'node' able to run 'instance'; nothing when there is
  * none, when one is not enough, or when it can. */
-static const char *
+static struct mu_why_remedies
 one_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
     const int32_t *scores = why->plan->instances[instance].scores;
     struct mu_why_reasons reasons;
-    const char *found = NULL;
+    struct mu_why_remedies found = {0};
 
     if (mu_why_node(why, node)) {
-        return scores && scores[node] >= 0 ? node_remedy(why, node) : NULL;
+        return mu_why_single(scores && scores[node] >= 0 ? node_remedy(why, node) : NULL);
     }
     mu_why_list(why, instance, node, &reasons);
     for (uint32_t i = 0; i < reasons.count; i++) {
-        const char *lift;
+        struct mu_why_remedies lift;
 
         if (reasons.items[i]->is_promotion ||
             mu_why_score(reasons.items[i], node) > -MU_SCORE_INFINITY) {
             continue;
         }
         lift = mu_why_lift(why, reasons.items[i], instance, node);
-        if (!lift || (found && strcmp(found, lift) != 0)) {
-            return NULL;
+        if (lift.count == 0 || (found.count > 0 && strcmp(found.items[0], lift.items[0]) != 0)) {
+            return mu_why_single(NULL);
         }
         found = lift;
     }
@@ -664,32 +667,29 @@ one_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
 }
 
 /* For what no node can run: the remedies of all nodes that lack but one. */
-static const char *
-remedies_text(const struct mu_why *why, uint32_t instance)
+static struct mu_why_remedies
+remedies_collect(const struct mu_why *why, uint32_t instance)
 {
-    const char *told[NODES_TOLD_MAX];
-    struct mu_text_buffer text;
-    uint32_t count = 0;
+    struct mu_why_remedies all = {0};
 
-    mu_text_buffer_init(&text, why->arena);
-    for (uint32_t node = 0;
-         node < why->plan->nodes_count && count < NODES_TOLD_MAX; node++) {
-        const char *remedy = one_remedy(why, instance, node);
+    for (uint32_t node = 0; node < why->plan->nodes_count && all.count < MU_WHY_REMEDIES_MAX;
+         node++) {
+        const struct mu_why_remedies one = one_remedy(why, instance, node);
         uint32_t i = 0;
 
-        while (remedy && i < count && strcmp(told[i], remedy) != 0) {
+        while (one.count > 0 && i < all.count && strcmp(all.items[i], one.items[0]) != 0) {
             i++;
         }
-        if (remedy && i == count) {
-            mu_text_buffer_add(&text, "%s%s", count > 0 ? "; or: " : "",
-                               remedy);
-            told[count++] = remedy;
+        if (all.count == 0) {
+            all = one;
+        } else if (one.count > 0 && i == all.count) {
+            all.items[all.count++] = one.items[0];
         }
     }
-    return text.data;
+    return all;
 }
 
-const char *
+struct mu_why_remedies
 mu_why_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
@@ -701,40 +701,40 @@ mu_why_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
         return mu_why_release(why, instance);
     }
     if (node != MU_PLAN_NONE && mu_why_node(why, node)) {
-        return node_remedy(why, node);
+        return mu_why_single(node_remedy(why, node));
     }
     for (int pass = 0; pass < (node == MU_PLAN_NONE ? 1 : 2); pass++) {
         mu_why_list(why, instance, pass == 0 ? MU_PLAN_NONE : node, &reasons);
         for (uint32_t i = 0; i < reasons.count; i++) {
-            const char *lift;
+            struct mu_why_remedies lift;
 
             if (mu_why_score(reasons.items[i], node) > -MU_SCORE_INFINITY) {
                 continue;
             }
             lift = mu_why_lift(why, reasons.items[i], instance, node);
-            if (lift) {
+            if (lift.count > 0) {
                 return lift;
             }
         }
     }
     if (node != MU_PLAN_NONE) {
-        return NULL;
+        return mu_why_single(NULL);
     }
     text = mu_why_everywhere(why, instance);
     if (!text && about->blocked && about->blocker != MU_PLAN_NONE &&
         about->blocker != instance) {
-        return mu_why_root_remedy(why, about->blocker);
+        return mu_why_single(mu_why_root_remedy(why, about->blocker));
     }
     if (!text) {
-        return about->node == MU_PLAN_NONE ? remedies_text(why, instance)
-                                           : NULL;
+        return about->node == MU_PLAN_NONE ? remedies_collect(why, instance) : mu_why_single(NULL);
     }
-    return strcmp(text, NO_QUORUM) == 0
-               ? "start more nodes; if they are powered off and will stay off, run "
-                 "\"muster cluster force-start\""
-           : about->choice == MU_CHOICE_STOP_ALL
-               ? "muster configure property stop-all-resources=false"
-               : NULL;
+    return mu_why_single(
+        text == NO_QUORUM
+            ? "start more nodes; if they are powered off and will stay off, run "
+              "\"muster cluster force-start\""
+        : about->choice == MU_CHOICE_STOP_ALL
+            ? "muster configure property stop-all-resources=false"
+            : NULL);
 }
 
 /* Per node why 'instance' cannot run there, or null; nothing about 'node' and

@@ -25,6 +25,25 @@ struct mu_why_reasons {
     uint32_t count;
 };
 
+enum { MU_WHY_REMEDIES_MAX = 4 };
+
+/* Alternative remedies, most of them commands; none if nothing is known. */
+struct mu_why_remedies {
+    const char *items[MU_WHY_REMEDIES_MAX];
+    uint32_t count;
+    bool is_cleanup; /* The first clears a failure, whose cause must be fixed before. */
+};
+
+/* Returns a list of 'remedy', or an empty list for null. */
+struct mu_why_remedies mu_why_single(const char *remedy);
+
+/* Returns the cleanup of 'resource' on 'node'; "" means all nodes. */
+struct mu_why_remedies mu_why_cleanup(const struct mu_why *why, const char *resource,
+                                      const char *node);
+
+/* Returns the alternatives as one line, or null. */
+const char *mu_why_join(const struct mu_why *why, struct mu_why_remedies remedies);
+
 /* Returns the first step of the sentence '*rest' and advances '*rest' to the
  * next step, or to null after the last. */
 const char *mu_why_step(struct mu_arena *arena, const char **rest);
@@ -102,9 +121,9 @@ const char *mu_why_changed(const struct mu_why *why, uint32_t resource,
 const char *mu_why_stopped(const struct mu_why *why, uint32_t instance);
 
 /* Returns what has to be done so that 'instance' can run on 'node' (or
- * anywhere, with MU_PLAN_NONE); null when nothing is known. */
-const char *mu_why_remedy(const struct mu_why *why, uint32_t instance,
-                          uint32_t node);
+ * anywhere, with MU_PLAN_NONE). */
+struct mu_why_remedies mu_why_remedy(const struct mu_why *why, uint32_t instance,
+                                     uint32_t node);
 
 /* Returns why 'instance' cannot run on 'node', or null when it can. */
 const char *mu_why_not(const struct mu_why *why, uint32_t instance,
@@ -126,11 +145,11 @@ const char *mu_why_kind(enum mu_reason_kind kind);
 const char *mu_why_reason(const struct mu_why *why,
                           const struct mu_plan_reason *reason, uint32_t node);
 
-/* Returns what lifts 'reason', which is about 'instance', on 'node'; or null
+/* Returns what lifts 'reason', which is about 'instance', on 'node'; nothing
  * when that is not in anybody's hands. */
-const char *mu_why_lift(const struct mu_why *why,
-                        const struct mu_plan_reason *reason, uint32_t instance,
-                        uint32_t node);
+struct mu_why_remedies mu_why_lift(const struct mu_why *why,
+                                   const struct mu_plan_reason *reason, uint32_t instance,
+                                   uint32_t node);
 
 /* Returns the newest failure that is known of 'instance' on 'node', or null. */
 const struct mu_status_op *mu_why_failure(const struct mu_why *why,
@@ -141,7 +160,7 @@ const struct mu_status_op *mu_why_failure(const struct mu_why *why,
 const char *mu_why_kept(const struct mu_why *why, uint32_t instance);
 
 /* Returns what has to be done so that it is not left alone any more. */
-const char *mu_why_release(const struct mu_why *why, uint32_t instance);
+struct mu_why_remedies mu_why_release(const struct mu_why *why, uint32_t instance);
 
 /* Returns why the node can run nothing before the plan is carried out: "the
  * node is in standby"; or null. */

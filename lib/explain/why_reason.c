@@ -797,6 +797,32 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     return "";
 }
 
+struct mu_why_remedies
+mu_why_single(const char *remedy)
+{
+    return (struct mu_why_remedies){.items = {remedy}, .count = remedy != NULL};
+}
+
+struct mu_why_remedies
+mu_why_cleanup(const struct mu_why *why, const char *resource, const char *node)
+{
+    const char *command = mu_text_make(why->arena, "muster resource cleanup %s%s%s", resource,
+                                       *node ? " " : "", node);
+
+    return (struct mu_why_remedies){.items = {command}, .count = 1, .is_cleanup = true};
+}
+
+const char *
+mu_why_join(const struct mu_why *why, struct mu_why_remedies remedies)
+{
+    const char *text = remedies.items[0];
+
+    for (uint32_t i = 1; i < remedies.count; i++) {
+        text = mu_text_make(why->arena, "%s; or: %s", text, remedies.items[i]);
+    }
+    return text;
+}
+
 static const char *
 location_lift(const struct mu_why *why, const char *id, const char *resource)
 {
@@ -820,7 +846,7 @@ ticket_lift(const struct mu_why *why, const char *id, bool is_granted)
                         id);
 }
 
-const char *
+struct mu_why_remedies
 mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
             uint32_t instance, uint32_t node)
 {
@@ -830,36 +856,38 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
 
     switch (reason->kind) {
     case MU_REASON_LOCATION:
-        return location_lift(why, reason->source, bundle ? bundle : id);
+        return mu_why_single(location_lift(why, reason->source, bundle ? bundle : id));
     case MU_REASON_THRESHOLD:
-        return mu_text_make(why->arena, "muster resource cleanup %s%s%s",
-                            part_name(why, reason->other), *where ? " " : "", where);
+        return mu_why_cleanup(why, part_name(why, reason->other), where);
     case MU_REASON_FAILED:
     case MU_REASON_UNUSABLE:
     case MU_REASON_MISCONFIGURED:
     case MU_REASON_STOP_FAILED:
     case MU_REASON_ON_FAIL_STOP:
-        return mu_text_make(why->arena, "muster resource cleanup %s%s%s", id,
-                            *where ? " " : "", where);
+        return mu_why_cleanup(why, id, where);
     case MU_REASON_TICKET:
-        return ticket_lift(why, reason->detail, reason->numbers[0] != 0);
+        return mu_why_single(ticket_lift(why, reason->detail, reason->numbers[0] != 0));
     case MU_REASON_SHUTDOWN_LOCK:
-        return mu_text_make(why->arena, "start node %s",
-                            node_name(why, reason->other_node));
+        return mu_why_single(
+            mu_text_make(why->arena, "start node %s",
+                         node_name(why, reason->other_node)));
     case MU_REASON_STOPPED:
-        return mu_text_make(why->arena, "muster resource start %s",
-                            stopped_role(why, reason).resource);
+        return mu_why_single(
+            mu_text_make(why->arena, "muster resource start %s",
+                         stopped_role(why, reason).resource));
     case MU_REASON_UTILIZATION:
-        return lacks_utilization(why, reason->detail, reason->node)
-                   ? mu_text_make(why->arena,
-                                  "muster node utilization %s set %s CAPACITY",
-                                  where, reason->detail)
-                   : mu_text_make(why->arena, "free up capacity for %s=%d on %s",
-                                  reason->detail, (int)reason->numbers[0], where);
+        return mu_why_single(
+            lacks_utilization(why, reason->detail, reason->node)
+                ? mu_text_make(why->arena,
+                               "muster node utilization %s set %s CAPACITY",
+                               where, reason->detail)
+                : mu_text_make(why->arena, "free up capacity for %s=%d on %s",
+                               reason->detail, (int)reason->numbers[0], where));
     case MU_REASON_COLOCATION:
-        return node == MU_PLAN_NONE && reason->score < 0
-                   ? mu_why_root_remedy(why, reason->other)
-                   : NULL;
+        return mu_why_single(
+            node == MU_PLAN_NONE && reason->score < 0
+                ? mu_why_root_remedy(why, reason->other)
+                : NULL);
     case MU_REASON_NONE:
     case MU_REASON_RULE:
     case MU_REASON_HEALTH:
@@ -885,5 +913,5 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_UNMANAGED:
         return mu_why_release(why, reason->instance);
     }
-    return NULL;
+    return mu_why_single(NULL);
 }

@@ -192,6 +192,7 @@ when_read(const struct mu_schedule_reader *reader, struct mu_schedule *schedule)
 
     if (rc < 0) {
         mu_errbuf_wrap(reader->err, "when=\"%.100s\"", schedule->when);
+        mu_errbuf_set_field(reader->err, "when");
     }
     return rc;
 }
@@ -291,6 +292,7 @@ size_check(const struct mu_schedule_reader *reader, const struct mu_schedule *sc
                       "command and environment are too large (%zu bytes, limit %d); move "
                       "them to a script on the nodes",
                       size, MU_JOB_SPEC_SIZE_MAX);
+        mu_errbuf_set_field(reader->err, "command");
         return -EBADMSG;
     }
     return 0;

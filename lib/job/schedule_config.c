@@ -55,20 +55,23 @@ mu_schedule_config_read(const struct mu_schedule_reader *reader,
 }
 
 static void
-fault_add(const struct mu_schedule_reader *reader, const char *id, mu_schedule_faults *faults)
+fault_add(const struct mu_schedule_reader *reader, const char *id, struct mu_diagnostics *faults)
 {
-    *mu_vec_add(reader->arena, faults) =
-        mu_text_make(reader->arena, "schedule \"%.80s\": %s", id, reader->err->text);
+    *mu_vec_add(reader->arena, faults) = (struct mu_diagnostic){
+        .code = MU_CODE_VALUE,
+        .object = id,
+        .field = reader->err->field,
+        .message = mu_text_make(reader->arena, "schedule \"%.80s\": %s", id, reader->err->text)};
 }
 
-mu_schedule_faults
+struct mu_diagnostics
 mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
                                const struct mu_config *config, uint32_t index)
 {
     const struct mu_config_resource *resource = &config->resources[index];
     const struct mu_schedule_place place = {.config = config, .resource = index};
     struct mu_params params = params_resolve(reader->arena, &place);
-    mu_schedule_faults faults = {0};
+    struct mu_diagnostics faults = {0};
     struct mu_schedule schedule;
 
     for (uint32_t i = 0; i < resource->params.count; i++) {
@@ -79,6 +82,7 @@ mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
 
             if (pair->value && !is_secret(pair->value) &&
                 mu_schedule_check_value(reader, pair->name, pair->value) < 0) {
+                mu_errbuf_set_field(reader->err, pair->name);
                 fault_add(reader, resource->id, &faults);
             }
         }
@@ -97,17 +101,17 @@ mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
 }
 
 /* Returns the first of 'faults' that is not in 'known', or null. */
-static const char *
-new_fault(mu_schedule_faults faults, mu_schedule_faults known)
+static const struct mu_diagnostic *
+new_fault(struct mu_diagnostics faults, struct mu_diagnostics known)
 {
     for (size_t i = 0; i < faults.count; i++) {
         size_t k = 0;
 
-        while (k < known.count && strcmp(known.items[k], faults.items[i]) != 0) {
+        while (k < known.count && strcmp(known.items[k].message, faults.items[i].message) != 0) {
             k++;
         }
         if (k == known.count) {
-            return faults.items[i];
+            return &faults.items[i];
         }
     }
     return NULL;
@@ -118,10 +122,10 @@ mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
                                 const struct mu_config *config, const struct mu_config *former)
 {
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        mu_schedule_faults faults = {0};
-        mu_schedule_faults known = {0};
+        struct mu_diagnostics faults = {0};
+        struct mu_diagnostics known = {0};
         uint32_t before = MU_CONFIG_NONE;
-        const char *fault;
+        const struct mu_diagnostic *fault;
 
         if (mu_schedule_config_is_schedule(&config->resources[i])) {
             faults = mu_schedule_config_find_faults(reader, config, i);
@@ -136,7 +140,9 @@ mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
         fault = new_fault(faults, known);
         if (fault) {
             /* A value that was shortened can end in half a character, which is not JSON. */
-            mu_text_clean_to(reader->err->text, sizeof(reader->err->text), fault, MU_TEXT_LINE);
+            mu_text_clean_to(reader->err->text, sizeof(reader->err->text), fault->message,
+                             MU_TEXT_LINE);
+            mu_errbuf_set_field(reader->err, fault->field);
             return -EBADMSG;
         }
     }

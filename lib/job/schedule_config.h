@@ -9,13 +9,11 @@
  *
  * Invariant: an invalid value that is in force already blocks no change. */
 
+#include "base/diagnostic.h"
 #include "base/vec.h"
 #include "job/schedule.h"
 #include "model/config.h"
 #include "model/status.h"
-
-/* Messages that name the schedule. */
-typedef MU_VEC(const char *) mu_schedule_faults;
 
 bool mu_schedule_config_is_schedule(const struct mu_config_resource *resource);
 
@@ -34,9 +32,9 @@ MU_NODISCARD int mu_schedule_config_read(const struct mu_schedule_reader *reader
                                          struct mu_schedule *ret_schedule);
 
 /* Returns the invalid values of schedule 'resource', whichever rule selects them. */
-mu_schedule_faults mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
-                                                  const struct mu_config *config,
-                                                  uint32_t index);
+struct mu_diagnostics mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
+                                                     const struct mu_config *config,
+                                                     uint32_t index);
 
 /* Returns -EBADMSG with a message if 'config' has an invalid value that 'former' (may be
  * null) does not have, otherwise 0. */

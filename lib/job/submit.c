@@ -62,6 +62,7 @@ mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
                       "the command and its environment are too large (%zu "
                       "bytes, limit %d); put them in a script, and submit it with --script",
                       job->spec.size, MU_JOB_SPEC_SIZE_MAX);
+        mu_errbuf_set_field(err, "command");
         return -E2BIG;
     }
     if (job->needs_count > MU_JOB_NEEDS_MAX || job->after_count > MU_JOB_AFTER_MAX ||

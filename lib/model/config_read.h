@@ -42,6 +42,7 @@ struct mu_config_reader {
     MU_VEC(struct mu_config_node) nodes; /* Become config->nodes. */
     MU_VEC(struct mu_diagnostic) warnings;
     MU_VEC(struct mu_diagnostic) faults; /* What LENIENT has let pass. */
+    const char *attribute;               /* That is being rejected, or null. */
     struct mu_index blocks_index; /* Id to 'blocks': sets used again by id-ref
                                      share what was read. */
     MU_VEC(struct mu_config_block) blocks;

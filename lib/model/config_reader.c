@@ -122,6 +122,12 @@ names_write(const struct mu_doc_element *element, char *text, size_t size)
     return outermost;
 }
 
+static const char *
+field_find(const struct mu_config_reader *reader, const struct mu_doc_element *element)
+{
+    return mu_doc_is(element, "nvpair") ? mu_doc_get(element, "name") : reader->attribute;
+}
+
 static void
 fault_note(struct mu_config_reader *reader,
            const struct mu_doc_element *element, int result,
@@ -139,6 +145,7 @@ fault_note(struct mu_config_reader *reader,
     mu_errbuf_wrap(reader->err, "%s", names);
     if (reader->err) {
         reader->err->line = mu_doc_line(element);
+        reader->err->field = field_find(reader, element);
     }
 }
 
@@ -339,7 +346,9 @@ mu_config_reader_judge(struct mu_config_reader *reader,
               : NULL;
 
     if (fault) {
+        reader->attribute = name;
         mu_config_reader_reject(reader, element, -EBADMSG, "%s \"%s\" %s", name,
                                 value, fault);
+        reader->attribute = NULL;
     }
 }

@@ -747,8 +747,11 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
 
         if (strcmp(one->resource, resource) == 0 && one->after &&
             one->after->role <= MU_ROLE_STOPPED && one->reason) {
-            if (*failure->exit_reason &&
-                strstr(one->reason, mu_phrase_translate(report->arena, failure->exit_reason))) {
+            const struct mu_why why = {report->arena, report->sight->snapshot, plan};
+
+            /* The reason would only repeat the failure. */
+            if (*failure->exit_reason && one->after->index < plan->instances_count &&
+                mu_why_remedy(&why, one->after->index, MU_PLAN_NONE).is_cleanup) {
                 return "stays stopped until you fix the cause and clean up the "
                        "failure";
             }

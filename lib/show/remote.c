@@ -101,11 +101,10 @@ mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_no
                               text_build(mu_fence_lease_status(node).last_test, arena));
 }
 
-/* A reason that the remote daemon or the transport has worded can bring its own remedy. */
 static const char *
 add_remedy(const struct mu_state_node *node, const char *next, struct mu_arena *arena)
 {
-    if (!failure_of(node) || strstr(failure_of(node), "; ")) {
+    if (!failure_of(node)) {
         return next;
     }
     switch (node->remote.cause) {

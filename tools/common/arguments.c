@@ -155,8 +155,9 @@ convert(struct mu_tool *tool, size_t first)
             expected = "a duration such as 30 or 2min";
         }
         if (expected) {
-            return mu_tool_usage(tool, "invalid value \"%s\" for %s: expected %s",
-                                 given->text, given->option->name, expected);
+            return mu_tool_reject(tool, MU_TOOL_USAGE, given->option->name,
+                                  "invalid value \"%s\" for %s: expected %s",
+                                  given->text, given->option->name, expected);
         }
     }
     return MU_TOOL_OK;

@@ -337,7 +337,7 @@ validate(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
     mu_doc_free(before);
     mu_arena_done(&arena);
     if (error && tool->is_json) {
-        mu_validate_diagnose(tool, doc, err.text);
+        mu_validate_diagnose(tool, doc, &err);
     }
     return error ? mu_tool_fail_errbuf(tool, thing, &err) : MU_TOOL_OK;
 }
@@ -599,7 +599,7 @@ change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_
 
     /* Only if it is needed: release 0.2 refuses the field. */
     if (is_restore(edit) &&
-        mu_validate_find_schedule_fault(edit->tool, mu_cib_edit_before(edit), edit->doc)) {
+        mu_validate_find_schedule_fault(edit->tool, mu_cib_edit_before(edit), edit->doc).message) {
         (void)json_object_set_new(request, "restore", json_true());
     }
     if (edit->has_writers) {

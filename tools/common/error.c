@@ -43,8 +43,8 @@ int
 mu_error_invalid(const struct mu_tool *tool, const char *value,
                  const char *name, const char *expected)
 {
-    return mu_tool_usage(tool, "invalid value \"%s\" for %s: expected %s",
-                         value, name, expected);
+    return mu_tool_reject(tool, MU_TOOL_USAGE, name,
+                          "invalid value \"%s\" for %s: expected %s", value, name, expected);
 }
 
 int

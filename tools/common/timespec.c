@@ -41,8 +41,8 @@ mu_timespec_after(struct mu_tool *tool, const char *name, const char *text,
     }
     if (mu_time_parse(*ret_until, &when_ms) == 0 &&
         when_ms - mu_tool_now_ms() < SOONEST_MS) {
-        return mu_tool_usage(
-            tool,
+        return mu_tool_reject(
+            tool, MU_TOOL_USAGE, name,
             "invalid value \"%s\" for %s: the change would expire immediately; "
             "specify a longer duration or a later date",
             text, name);

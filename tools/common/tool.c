@@ -18,6 +18,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/names.h"
+#include "show/diagnostic.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "tools/common/capture.h"
@@ -32,57 +33,81 @@ enum {
     DECOMPRESS_MS = 60000,
 };
 
+/* Prints an error for the program that has called this one. */
 static void
-complain(const struct mu_tool *tool, const char *sentence, const char *more)
+error_export(const struct mu_tool *tool, const struct mu_diagnostic *error)
 {
-    if (tool->is_json) {
-        json_t *answer = json_pack("{s:s}", "error", sentence);
+    json_t *record = mu_diagnostic_build(error, MU_DIAGNOSTIC_INPUT);
 
-        if (answer) {
-            mu_tool_print_json(answer);
-            json_decref(answer);
-        }
+    if (record && tool->is_collected) {
+        (void)fputc(MU_TOOL_RECORD_SEPARATOR, stderr);
+        (void)json_dumpf(record, stderr, JSON_COMPACT);
+        (void)fputc('\n', stderr);
     }
+    if (record) {
+        (void)mu_tool_answer(tool, json_pack("{s:s, s:O*}", "error", error->message, "diagnostic",
+                                             error->field ? record : NULL));
+    }
+    json_decref(record);
+}
+
+MU_PRINTF(4, 0)
+static void
+complain(const struct mu_tool *tool, enum mu_tool_exit code, const char *field,
+         const char *format, va_list args)
+{
+    const char *command = tool->command ? tool->command : "";
+    char sentence[SENTENCE_SIZE];
+
+    (void)vsnprintf(sentence, sizeof(sentence), format, args);
+    error_export(tool, &(struct mu_diagnostic){.code = field ? MU_CODE_VALUE : MU_CODE_NONE,
+                                               .field = field,
+                                               .message = sentence});
     (void)fflush(stdout);
-    (void)fprintf(stderr, "%s%s%s: ", tool->program, tool->command ? " " : "",
-                  tool->command ? tool->command : "");
+    (void)fprintf(stderr, "%s%s%s: ", tool->program, *command ? " " : "", command);
     mu_output_write(stderr, tool->place ? tool->place : "");
     (void)fputs(tool->place ? ": " : "", stderr);
     mu_output_write(stderr, sentence);
-    (void)fprintf(stderr, "%s\n", more);
+    if (code == MU_TOOL_USAGE) {
+        (void)fprintf(stderr, "%s \"%s%s%s --help\"",
+                      *sentence && sentence[strlen(sentence) - 1] == '?' ? " See" : "; see",
+                      tool->program, *command ? " " : "", command);
+    }
+    (void)fputc('\n', stderr);
 }
 
 int
 mu_tool_fail(const struct mu_tool *tool, const char *format, ...)
 {
-    char sentence[SENTENCE_SIZE];
     va_list args;
 
     va_start(args, format);
-    (void)vsnprintf(sentence, sizeof(sentence), format, args);
+    complain(tool, MU_TOOL_FAILED, NULL, format, args);
     va_end(args);
-    complain(tool, sentence, "");
     return MU_TOOL_FAILED;
 }
 
 int
 mu_tool_usage(const struct mu_tool *tool, const char *format, ...)
 {
-    char sentence[SENTENCE_SIZE];
-    char more[256];
-    bool is_question;
     va_list args;
 
     va_start(args, format);
-    (void)vsnprintf(sentence, sizeof(sentence), format, args);
+    complain(tool, MU_TOOL_USAGE, NULL, format, args);
     va_end(args);
-    is_question = *sentence && sentence[strlen(sentence) - 1] == '?';
-    mu_text_format(more, sizeof(more), "%s \"%s%s%s --help\"",
-                   is_question ? " See" : "; see", tool->program,
-                   tool->command ? " " : "",
-                   tool->command ? tool->command : "");
-    complain(tool, sentence, more);
     return MU_TOOL_USAGE;
+}
+
+int
+mu_tool_reject(const struct mu_tool *tool, enum mu_tool_exit code, const char *field,
+               const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    complain(tool, code, field, format, args);
+    va_end(args);
+    return (int)code;
 }
 
 int

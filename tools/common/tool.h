@@ -19,6 +19,9 @@
 #include "base/errbuf.h"
 #include "base/vec.h"
 
+/* Starts a line that holds a diagnostic as JSON (RFC 7464). Messages cannot contain it. */
+enum { MU_TOOL_RECORD_SEPARATOR = 0x1e };
+
 /* Exit codes of all commands; status uses them in its own way. */
 enum mu_tool_exit {
     MU_TOOL_OK = 0,
@@ -47,6 +50,8 @@ struct mu_tool {
     const char *output;  /* Name given to --format. */
     const char *display; /* Name given to --display. */
     bool is_json;        /* --format json */
+    bool is_collected;   /* Each error on standard error follows its record; see
+                            muster/json_result.h. */
     bool is_forced;      /* -F, --force: do it although it looks wrong. */
     bool is_yes;         /* --yes: do not ask. */
     bool is_dry_run;     /* Show what would be done. */
@@ -112,6 +117,12 @@ int mu_tool_fail(const struct mu_tool *tool, const char *format, ...);
 /* As above for words that make no sense: adds where help is. */
 MU_PRINTF(2, 3)
 int mu_tool_usage(const struct mu_tool *tool, const char *format, ...);
+
+/* As mu_tool_fail() or, if 'code' is USAGE, as mu_tool_usage(), for an invalid value of 'field':
+ * an option or a parameter, or null if unknown. Returns 'code'. */
+MU_PRINTF(4, 5)
+int mu_tool_reject(const struct mu_tool *tool, enum mu_tool_exit code, const char *field,
+                   const char *format, ...);
 
 /* Says what mu_errbuf holds, with its position if it has one. */
 int mu_tool_fail_errbuf(const struct mu_tool *tool, const char *thing,

@@ -136,7 +136,7 @@ warn_new(struct mu_tool *tool, struct mu_validate_options options,
 }
 
 void
-mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const char *text)
+mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const struct mu_errbuf *err)
 {
     struct mu_report report;
     size_t count = 0;
@@ -151,8 +151,8 @@ mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const char 
         }
     }
     if (count == 0) {
-        mu_diagnostic_add(tool,
-                          &(struct mu_diagnostic){.severity = MU_SEVERITY_ERROR, .message = text});
+        mu_diagnostic_add(tool, &(struct mu_diagnostic){
+                                    .code = MU_CODE_VALUE, .field = err->field, .message = err->text});
     }
 }
 
@@ -192,7 +192,7 @@ has_schedule(const struct mu_doc *doc)
     return false;
 }
 
-const char *
+struct mu_diagnostic
 mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
                                 const struct mu_doc *after)
 {
@@ -206,7 +206,7 @@ mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
     if (!has_schedule(after) ||
         mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
         mu_schedule_config_check_change(&reader, config, NULL) == 0) {
-        return NULL;
+        return (struct mu_diagnostic){0};
     }
     if (mu_doc_parse(before, &doc, NULL) < 0 ||
         mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
@@ -214,14 +214,17 @@ mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
     }
     mu_doc_free(doc);
     return mu_schedule_config_check_change(&reader, config, former) < 0
-               ? mu_arena_strdup(&tool->arena, err.text)
-               : NULL;
+               ? (struct mu_diagnostic){.field = err.field,
+                                        .message = mu_arena_strdup(&tool->arena, err.text)}
+               : (struct mu_diagnostic){0};
 }
 
 int
 mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
 {
-    const char *fault = mu_validate_find_schedule_fault(tool, before, after);
+    const struct mu_diagnostic fault = mu_validate_find_schedule_fault(tool, before, after);
 
-    return fault ? mu_tool_fail(tool, "%s; nothing was changed", fault) : MU_TOOL_OK;
+    return fault.message ? mu_tool_reject(tool, MU_TOOL_FAILED, fault.field,
+                                          "%s; nothing was changed", fault.message)
+                         : MU_TOOL_OK;
 }

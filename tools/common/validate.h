@@ -45,8 +45,9 @@ void mu_validate_warn_new(struct mu_tool *tool, const char *name,
                           const struct mu_doc *before,
                           const struct mu_doc *after);
 
-/* Adds to the JSON result why 'doc' was refused: the errors with their objects, or else 'text'. */
-void mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const char *text);
+/* Adds to the JSON result why 'doc' was refused: the errors with their objects, or else 'err'. */
+void mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc,
+                          const struct mu_errbuf *err);
 
 /* Returns what a change checks: in a shell, roles are checked at the commit. */
 enum mu_verify_roles mu_validate_roles(const struct mu_tool *tool);
@@ -60,8 +61,8 @@ void mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
 MU_NODISCARD int mu_validate_schedules(struct mu_tool *tool, struct mu_span before,
                                        const struct mu_doc *after);
 
-/* The same without a message: returns the reason for the refusal, or null. */
-const char *mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
-                                            const struct mu_doc *after);
+/* The same without printing: returns the refusal, whose message is null if there is none. */
+struct mu_diagnostic mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
+                                                     const struct mu_doc *after);
 
 #endif /* MU_TOOLS_COMMON_VALIDATE_H */

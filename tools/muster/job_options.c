@@ -172,12 +172,12 @@ take_moment(struct form *form, const char *option, const char *name)
     }
     if (is_repeated(value)) {
         form->code =
-            mu_tool_usage(form->tool,
-                          "invalid value \"%s\" for %s: a job runs only "
-                          "once; to repeat it, create a schedule: muster "
-                          "configure primitive NAME ocf:muster:schedule "
-                          "params when=\"%s\" command=...",
-                          value, option, value);
+            mu_tool_reject(form->tool, MU_TOOL_USAGE, option,
+                           "invalid value \"%s\" for %s: a job runs only "
+                           "once; to repeat it, create a schedule: muster "
+                           "configure primitive NAME ocf:muster:schedule "
+                           "params when=\"%s\" command=...",
+                           value, option, value);
     } else if (moment_read(value, &wall_ms) < 0) {
         form->code = mu_error_invalid(form->tool, value, option,
                                       "a time such as 2h (from now), 22:00 or "
@@ -232,11 +232,11 @@ take_array(struct form *form)
     }
     if (!range_read(arena, mu_arena_strndup(arena, value, strcspn(value, "%")), &span) ||
         (percent && (mu_text_parse_int64(percent + 1, &at_once) < 0 || at_once < 1))) {
-        form->code = mu_tool_usage(form->tool,
-                                   "invalid value \"%s\" for --array: expected 1-N or one other "
-                                   "range of up to %d tasks, such as 0-499, 0-90:10 with a step, "
-                                   "or 1-500%%20 to run 20 tasks at a time",
-                                   value, MU_JOB_PARTS_MAX);
+        form->code = mu_tool_reject(form->tool, MU_TOOL_USAGE, "--array",
+                                    "invalid value \"%s\" for --array: expected 1-N or one other "
+                                    "range of up to %d tasks, such as 0-499, 0-90:10 with a step, "
+                                    "or 1-500%%20 to run 20 tasks at a time",
+                                    value, MU_JOB_PARTS_MAX);
         return;
     }
     put(form, "parts", json_integer((span.last - span.first) / span.step + 1));

@@ -65,7 +65,7 @@ request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
         r = mu_job_request_admit(state, &own, &entry, &err);
     }
     if (r < 0) {
-        return mu_tool_fail(tool, "%s", err.text);
+        return mu_tool_reject(tool, MU_TOOL_FAILED, err.field, "%s", err.text);
     }
     answer = mu_state_dump_change_job(state, &entry, &tool->arena);
     *ret_id = entry.type == MU_JOB_ENTRY_SUBMIT ? answer.id : entry.id;
@@ -170,7 +170,7 @@ requests_validate(struct mu_tool *tool, const json_t *requests)
         struct mu_job_entry entry;
 
         if (mu_job_request_read(request, &own, &tool->arena, &entry, &err) < 0) {
-            return mu_tool_fail(tool, "%s", err.text);
+            return mu_tool_reject(tool, MU_TOOL_FAILED, err.field, "%s", err.text);
         }
     }
     mu_tool_warn(tool, "only the syntax was checked; a preview of the effect on jobs requires "

@@ -13,6 +13,7 @@
 #include "sys/spawn.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
+#include "tools/common/field.h"
 #include "tools/common/output.h"
 #include "tools/common/preview.h"
 
@@ -21,6 +22,7 @@ enum { OUT, ERR, STREAMS_COUNT, CHUNK_SIZE = 1024 };
 struct stream {
     int pipe[2];
     bool is_echoed; /* It is copied to standard error as it arrives. */
+    bool is_in_record; /* Records are not echoed. */
     struct mu_text_buffer text;
 };
 
@@ -30,14 +32,20 @@ stream_read(struct stream *stream)
 {
     char chunk[CHUNK_SIZE];
     ssize_t size = read(stream->pipe[0], chunk, sizeof(chunk));
+    size_t echoed = 0;
 
     if (size <= 0) {
         return size < 0 && errno == EINTR;
     }
     mu_text_buffer_add(&stream->text, "%.*s", (int)size, chunk);
-    if (stream->is_echoed) {
-        (void)fwrite(chunk, 1, (size_t)size, stderr);
+    for (ssize_t i = 0; stream->is_echoed && i < size; i++) {
+        if (stream->is_in_record || chunk[i] == MU_TOOL_RECORD_SEPARATOR) {
+            stream->is_in_record = chunk[i] != '\n';
+        } else {
+            chunk[echoed++] = chunk[i];
+        }
     }
+    (void)fwrite(chunk, 1, echoed, stderr);
     return true;
 }
 
@@ -77,30 +85,28 @@ line_build(char *line)
     return string ? string : json_string(line);
 }
 
-/* Returns the lines of 'stream' as an array. With 'ret_error', the last line
- * that mu_tool_fail() has printed is returned there instead. */
+/* Returns the lines of 'stream' as an array, without records. With 'ret_error', the last record is
+ * returned there, and the line that repeats it for users is left out. */
 static json_t *
-lines_build(struct mu_tool *tool, const struct stream *stream,
-            const char **ret_error)
+lines_build(const struct stream *stream, json_t **ret_error)
 {
-    const char *prefix = mu_text_make(&tool->arena, " %s: ", tool->command);
     char *rest = stream->text.length > 0 ? stream->text.data : NULL;
     json_t *lines = json_array();
-    size_t error_at = 0;
+    size_t error_at = SIZE_MAX;
 
     while (rest && *rest) {
         char *line = strsep(&rest, "\n");
-        const char *found = ret_error ? strstr(line, prefix) : NULL;
+        const char *record = strchr(line, MU_TOOL_RECORD_SEPARATOR);
 
-        if (found) {
-            *ret_error = found + strlen(prefix);
+        if (!record) {
+            (void)json_array_append_new(lines, line_build(line));
+        } else if (ret_error) {
+            json_decref(*ret_error);
+            *ret_error = json_loads(record + 1, 0, NULL);
             error_at = json_array_size(lines);
         }
-        (void)json_array_append_new(lines, line_build(line));
     }
-    if (ret_error && *ret_error) {
-        (void)json_array_remove(lines, error_at);
-    }
+    (void)json_array_remove(lines, error_at);
     return lines;
 }
 
@@ -108,14 +114,16 @@ static void
 result_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
              int code)
 {
-    const char *error = NULL;
-    json_t *warnings = lines_build(tool, &streams[ERR], code ? &error : NULL);
+    json_t *record = NULL;
+    json_t *warnings = lines_build(&streams[ERR], code ? &record : NULL);
+    const char *error = mu_field_text(record, "text");
 
     (void)mu_tool_answer(
-        tool, json_pack("{s:b, s:s*, s:o, s:o}", "ok", code == MU_TOOL_OK,
+        tool, json_pack("{s:b, s:s*, s:O*, s:o, s:o}", "ok", code == MU_TOOL_OK,
                         "error", code && !error ? "the command failed" : error,
-                        "messages", lines_build(tool, &streams[OUT], NULL),
-                        "warnings", warnings));
+                        "diagnostic", mu_field_text(record, "name") ? record : NULL,
+                        "messages", lines_build(&streams[OUT], NULL), "warnings", warnings));
+    json_decref(record);
 }
 
 /* Sorts what a command has printed into JSON documents and lines of text. */
@@ -262,6 +270,7 @@ collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
             (void)close(streams[i].pipe[1]);
         }
         tool->is_json = !is_text;
+        tool->is_collected = is_text;
         tool->is_color = false;
         status = run(tool, argc, argv);
         (void)fflush(stdout);

@@ -12,8 +12,8 @@
 #include "tools/common/tool.h"
 
 /* For commands that only print messages: runs 'run' in text mode and prints
- * {"ok", "messages", "warnings"}, with "error" if it has failed. Returns its
- * exit code. */
+ * {"ok", "messages", "warnings"}, with "error" if it has failed. The error comes from a
+ * record ('is_collected' of the tool), not from the printed text. Returns its exit code. */
 int mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc,
                        char **argv);
 

@@ -41,12 +41,15 @@ program_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *program = program_find(tool);
     char **words =
-        mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 12);
+        mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 13);
     int count = 0;
     int status;
 
     words[count++] = mu_arena_strdup(&tool->arena, "muster-setup");
     words[count++] = mu_arena_strdup(&tool->arena, tool->datum);
+    if (tool->is_collected) {
+        words[count++] = mu_arena_strdup(&tool->arena, "--collected");
+    }
     for (size_t i = 0; i < tool->given.count; i++) {
         const struct mu_tool_given *given = &tool->given.items[i];
 

@@ -204,7 +204,7 @@ reason_json(const struct answer *answer, const struct mu_plan_reason *reason,
                      reason->source, "text",
                      mu_why_reason(&answer->why, reason, node), "promotion",
                      reason->is_promotion, "remedy",
-                     mu_why_lift(&answer->why, reason, instance, node));
+                     mu_why_join(&answer->why, mu_why_lift(&answer->why, reason, instance, node)));
 }
 
 /* Without a 'table' only for programs. */
@@ -266,7 +266,8 @@ write_node(struct answer *answer, uint32_t instance, uint32_t node,
                              ? NULL
                              : mu_why_not(&answer->why, instance, node),
                          "remedy",
-                         mu_why_remedy(&answer->why, instance, node), "reasons",
+                         mu_why_join(&answer->why, mu_why_remedy(&answer->why, instance, node)),
+                         "reasons",
                          list));
 }
 
@@ -572,18 +573,13 @@ answer_node(struct answer *answer, uint32_t node)
 
 /* Writes each alternative on a line of its own, so that it can be pasted. */
 static void
-write_remedy(struct answer *answer, const char *remedy)
+write_remedies(struct answer *answer, struct mu_why_remedies remedies)
 {
-    static const char cleanup[] = "muster resource cleanup ";
-    static const char between[] = "; or: ";
-
-    mu_text_buffer_add(&answer->text, "  remedy: %s",
-                       strncmp(remedy, cleanup, strlen(cleanup)) == 0 ? "fix the cause, then run: "
-                                                                      : "");
-    for (const char *end; (end = strstr(remedy, between)); remedy = end + strlen(between)) {
-        mu_text_buffer_add(&answer->text, "%.*s\n      or: ", (int)(end - remedy), remedy);
+    mu_text_buffer_add(&answer->text, "  remedy: %s%s\n",
+                       remedies.is_cleanup ? "fix the cause, then run: " : "", remedies.items[0]);
+    for (uint32_t i = 1; i < remedies.count; i++) {
+        mu_text_buffer_add(&answer->text, "      or: %s\n", remedies.items[i]);
     }
-    mu_text_buffer_add(&answer->text, "%s\n", remedy);
 }
 
 /* The scheduler only knows that the resource stays where it is. */
@@ -637,11 +633,11 @@ answer_instance(struct answer *answer, uint32_t instance)
 {
     const struct mu_plan_instance *about = &answer->plan->instances[instance];
     const char *sentence = mu_why_instance(&answer->why, instance);
-    const char *remedy =
+    struct mu_why_remedies remedy =
         about->node == MU_PLAN_NONE || about->blocked ||
                 about->choice == MU_CHOICE_KEPT || answer->node != MU_PLAN_NONE
             ? mu_why_remedy(&answer->why, instance, answer->node)
-            : NULL;
+            : mu_why_single(NULL);
     json_t *object = json_object();
     const char *rest = sentence;
 
@@ -656,15 +652,16 @@ answer_instance(struct answer *answer, uint32_t instance)
     write_nodes(answer, instance, object);
     write_failed_drills(answer, about->id);
     write_cost(answer, about->id, object);
-    if (remedy && about->current != MU_PLAN_NONE &&
+    if (remedy.count > 0 && about->current != MU_PLAN_NONE &&
         pending_cause(answer, node_name(answer, about->current))) {
-        remedy = mu_text_make(answer->why.arena,
-                              "wait until %s is fenced; if fencing fails, run: muster fence check %s",
-                              node_name(answer, about->current), node_name(answer, about->current));
+        remedy = mu_why_single(
+            mu_text_make(answer->why.arena,
+                         "wait until %s is fenced; if fencing fails, run: muster fence check %s",
+                         node_name(answer, about->current), node_name(answer, about->current)));
     }
-    if (remedy) {
-        write_remedy(answer, remedy);
-        (void)json_object_set_new(object, "remedy", json_string(remedy));
+    if (remedy.count > 0) {
+        write_remedies(answer, remedy);
+        (void)json_object_set_new(object, "remedy", json_string(mu_why_join(&answer->why, remedy)));
     }
     write_actions(answer, instance, object);
     (void)json_object_set_new(

@@ -66,6 +66,9 @@ run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
     int code;
 
     tool->command = command->name;
+    tool->is_collected = argc > 0 && strcmp(argv[0], "--collected") == 0;
+    argc -= tool->is_collected;
+    argv += tool->is_collected;
     code = mu_arguments_parse_common(tool, &argc, argv);
     for (size_t i = 0; !code && i < sizeof(rows) / sizeof(rows[0]); i++) {
         if (strcmp(rows[i].name, command->name) == 0) {

@@ -218,6 +218,7 @@ commit(struct batch *batch)
     ssize_t length;
     int code;
 
+    tool->is_collected = false;
     (void)dup2(errors, STDERR_FILENO);
     code = mu_cib_edit_run(tool, entries_add, batch);
     (void)fflush(stderr);

@@ -8,6 +8,7 @@ import {editConfiguration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {dateTime, sentence} from "../core/format.js";
+import {fieldOf} from "../core/rejection.js";
 import {query, state} from "../core/state.js";
 import {heading, linkButton} from "../core/widgets.js";
 import {addChild, agentAttributes, checkNewId, freeId, sectionOf, writePair} from "../core/xml.js";
@@ -25,9 +26,6 @@ function addSchedule(root, values) {
   writePair(primitive, "meta_attributes", ["critical"], "false");
   addChild(addChild(primitive, "operations"), "op", {id: freeId(root, `${id}-monitor-30s`), name: "monitor", interval: "30s"});
 }
-
-const fieldOf = error => error.field ?? /\b(when|command|user|timezone|limit)\b/.exec(error.message)?.[1] ??
-  (/time zone/.test(error.message) ? "timezone" : /calendar/.test(error.message) ? "when" : null);
 
 export default function open() {
   const form = new Form({user: state.me.user});

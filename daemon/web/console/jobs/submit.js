@@ -9,6 +9,7 @@ import {ask} from "../core/api.js";
 import {goAfter, propose} from "../core/change.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
+import {fieldOf} from "../core/rejection.js";
 import {query, state} from "../core/state.js";
 import {heading, linkButton} from "../core/widgets.js";
 import {drawJobsPreview, newNonce} from "./common.js";
@@ -28,10 +29,6 @@ function requestOf(values, nonce) {
   request.name ??= isScript ? "script" : text.split(/\s/)[0].split("/").at(-1).slice(0, 40) || null;
   return request;
 }
-
-/* An error of the command names the option. */
-const fieldOf = ({message}) => /(?:for |option ")--([a-z]+)/.exec(message)?.[1] ??
-  /\b(name|queue|need|array|limit)\b/.exec(message)?.[1] ?? (/\b(script|command) /.test(message) ? "command" : null);
 
 /* No job has a higher ID, so the answer has only the queues. */
 const fetchQueues = () => ask("jobs", {above: Number.MAX_SAFE_INTEGER});

@@ -18,13 +18,13 @@ const PAGE_SIZE = 15;
 const REASONS_MAX = 5;
 const RISKS = {high: ["bad", "✗", "high risk"], medium: ["warn", "▲", "medium risk"], low: ["dim", "●", "low risk"]};
 
-const remedy = text =>
-  el("p", null, el("span", {class: "dim"}, "Remedy: "), text.startsWith("muster ") ? el("code", null, text) : text);
+const remedy = (text, command) =>
+  el("p", null, el("span", {class: "dim"}, "Remedy: "), command ? el("code", null, command) : text);
 
 const findingRow = one => el("li", null,
   el("p", {class: "row"}, stateMark(RISKS[one.risk] ?? ["dim", "●", one.risk]),
     el("strong", null, one.nodes.length ? briefly(one.nodes) : one.what)),
-  el("p", null, sentence(one.text)), remedy(one.remedy));
+  el("p", null, sentence(one.text)), remedy(one.remedy, one.command));
 
 function drawCheck({findings, nodes}, page) {
   const silent = state.status.nodes.filter(node => Object.hasOwn(nodes, node.name) ? !nodes[node.name] : !isRemote(node));
@@ -63,7 +63,7 @@ function eventRow(event) {
     adviceOf(event));
 }
 
-const warningRow = one => el("li", null, el("p", {class: "warn"}, sentence(one.text)), remedy(one.remedy));
+const warningRow = one => el("li", null, el("p", {class: "warn"}, sentence(one.text)), remedy(one.remedy, one.command));
 
 function drawAudit({verdict, events, warnings = []}, {page, minorPage, fold}) {
   const harmful = events.filter(event => event.level !== "kept" || event.cause);

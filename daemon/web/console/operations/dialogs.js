@@ -8,6 +8,7 @@ import {openDialog} from "../core/dialog.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {dateTime} from "../core/format.js";
+import {fieldOf} from "../core/rejection.js";
 import {now, state} from "../core/state.js";
 import {button} from "../core/widgets.js";
 
@@ -23,8 +24,7 @@ const summaryOf = (title, {ends, duration, date}) => ({
 /* draw(form) returns the fields, and requestOf(values) the action. */
 function ask(title, {values, draw, requestOf, confirm, danger}) {
   const form = new Form(values);
-  const onRejected = ({message}) =>
-    form.reject(message, message.includes("--for") ? form.values.ends : null);
+  const onRejected = error => form.reject(error.message, fieldOf(error) === "for" ? form.values.ends : null);
   const onSubmit = async () => {
     const summary = summaryOf(title, form.values);
     if (await propose(title, requestOf(form.values), {confirm, danger, onRejected, summary})) dialog.close();

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Editing: what all forms share that change the configuration.
  *
- * A form consists of parts. A part's changes() returns {key, names, value, context} for each field
+ * A form consists of parts. A part's changes() returns {key, names, value, operation} for each field
  * that the user has changed, its write(element) applies them, and draw() returns its elements.
  *
  * Invariant: a change is refused if its object differs from the one that the form was opened on. */
@@ -11,6 +11,7 @@ import {editConfiguration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {Form} from "../core/form.js";
 import {briefly} from "../core/format.js";
+import {changeOf, diagnosticOf} from "../core/rejection.js";
 import {redraw} from "../core/state.js";
 import {button, card, loaded} from "../core/widgets.js";
 import {checkNewId} from "../core/xml.js";
@@ -35,15 +36,7 @@ export const nameField = (form, root, label = "Name") =>
 
 /* Shows a rejection at the changed field that it names, or else for the whole form. */
 export function showRejection(form, error, changes) {
-  const {text = error.message, name: culprit} = error.answer?.diagnostics?.find(one => one.severity === "error") ?? {};
-  /* The user has not seen the XML that a position refers to. */
-  const message = text.replace(/^line \d+: /, "");
-  const words = new Set(message.split(/[\s":;,=]+/));
-  const isNamed = name => culprit ? name === culprit : words.has(name);
-  const scoreOf = ({names, value, context}) => names.some(isNamed)
-    ? 1 + 2 * message.includes(`"${value}"`) + words.has(context) : 0;
-  const [best] = error.answer ? changes.filter(scoreOf).sort((a, b) => scoreOf(b) - scoreOf(a)) : [];
-  form.reject(message, best?.key);
+  form.reject(diagnosticOf(error).text ?? error.message, changeOf(error, changes)?.key);
 }
 
 /* Previews and applies edit(root). Resolves to a true value if it was applied. */

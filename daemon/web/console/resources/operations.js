@@ -60,7 +60,7 @@ export class Operations {
 
   changes() {
     return [...this.removed.map(() => ({names: []})), ...this.rows.flatMap(row => this.changedNames(row).map(name =>
-      ({key: `${row.key} ${name}`, names: [name], value: this.value(row, name), context: this.value(row, "name")})))];
+      ({key: `${row.key} ${name}`, names: [name], value: this.value(row, name), operation: this.value(row, "name")})))];
   }
 
   write(primitive) {
