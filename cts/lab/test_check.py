@@ -94,6 +94,39 @@ class Check(CheckTest):
                       "node3 answers again")
 
 
+class Entrances(CheckTest):
+    def wait_for(self, state, **areas):
+        def is_reached():
+            failover = self.findings()["failover"]
+            found = {one["area"]: one["state"] for one in failover["areas"]}
+            return failover["state"] == state and areas.items() <= found.items()
+        self.lab.wait(is_reached, f"the failover is {state}: {areas}")
+
+    def history(self, *words):
+        return json.loads(self.good("history", "--format", "json", *words))
+
+    def test_check_sums_up_and_history_shows_the_failover(self):
+        self.configure("primitive power stonith:fence_lab op monitor interval=60s\n"
+                       "primitive web ocf:heartbeat:Dummy op monitor interval=10s\n"
+                       "location home web 100: node3\n")
+        self.settle()
+        self.good("fence", "check")
+        self.wait_for("unknown", audit="ok", fencing="ok", drills="unknown")
+        self.good("drill")
+        self.wait_for("ready")
+        self.lab.cut("node3")
+        self.lab.wait(lambda: self.history("--resource", "web")["failovers"], "web is recovered")
+        self.settle()
+        self.good("node", "standby", "node1")
+        self.good("resource", "ban", "web", "node3")
+        self.wait_for("at risk", audit="failed")
+        self.settle()
+        failover = self.history("--kind", "fencing")["failovers"][-1]
+        self.assertEqual(self.history(failover["id"])["node"], "node3")
+        self.assertEqual(self.good("history", "last"), self.good("timeline", "last"))
+        self.assertEqual(self.history("--kind", "configuration")["failovers"], [])
+
+
 class QuorumDevice(CheckTest):
     @classmethod
     def make_lab(cls):

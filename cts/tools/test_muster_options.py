@@ -160,7 +160,8 @@ class Options(OnFile):
             arguments = ["alpha"]
         recorder.requests.clear()
         done = self.run_tool(*command.split(), *words, *arguments,
-                             CIB_file=None if command.startswith(("job", "events")) else self.path)
+                             CIB_file=None if command.startswith(("job", "events", "history"))
+                             else self.path)
         self.assertNotIn("--help", done.stderr, "a usage error proves nothing")
         after = re.sub(r'cib-last-written="[^"]*"', "", self.content())
         self.write("cib.xml", before)

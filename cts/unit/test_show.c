@@ -11,8 +11,10 @@
 #include "base/text.h"
 #include "daemon/api/api_private.h"
 #include "doc/doc.h"
+#include "explain/annotate.h"
 #include "explain/why.h"
 #include "show/hazard.h"
+#include "show/readiness.h"
 #include "show/show.h"
 #include "show/timeline.h"
 
@@ -627,13 +629,65 @@ START_TEST(recovered_failure_is_a_notice_and_the_cluster_healthy)
 }
 END_TEST
 
-START_TEST(a_translated_exit_reason_is_not_repeated)
+#define DRILLED(result) "'drill': {'at': 'noon', 'counts': {'" result "': 1}}"
+#define CHECKED "'fencing_checked': true, "
+
+static const struct {
+    const char *cluster;
+    uint32_t tolerates;
+    const char *state;
+} readiness_cases[] = {
+    {CHECKED DRILLED("passed"), 1, "ready"},
+    {CHECKED DRILLED("passed"), 0, "at risk"},
+    {CHECKED DRILLED("failed"), 1, "at risk"},
+    {CHECKED DRILLED("outdated"), 1, "unknown"},
+    {CHECKED "'faults': []", 1, "unknown"},
+    {CHECKED "'self_fencing': {'unknown': 1}, " DRILLED("passed"), 1, "unknown"},
+    {DRILLED("passed"), 1, "unknown"},
+    {"'faults': [{'node': 'n1', 'fencing': 'off'}], " DRILLED("passed"), 1, "at risk"},
+};
+
+START_TEST(a_failover_is_ready_only_if_every_area_is_known)
+{
+    char *text = mu_text_make(&arena, "{'cluster': {%s}}", readiness_cases[_i].cluster);
+    const struct mu_verdict verdict = {.tolerates = readiness_cases[_i].tolerates, .text = ""};
+    struct mu_readiness_input input = {.findings = &(struct mu_diagnostics){0}, .verdict = &verdict,
+                                       .has_fencing = true, .has_self_fencing = true,
+                                       .needs_drill = true};
+    json_t *parsed;
+    json_t *answer;
+
+    for (char *quote; (quote = strchr(text, '\''));) {
+        *quote = '"';
+    }
+    input.status = parsed = json_loads(text, 0, NULL);
+    ck_assert_ptr_nonnull(parsed);
+    answer = mu_readiness_build(&input, &arena);
+    ck_assert_str_eq(text_of(answer, "state"), readiness_cases[_i].state);
+    json_decref(answer);
+    json_decref(parsed);
+}
+END_TEST
+
+START_TEST(an_exit_reason_is_not_repeated)
 {
     json_t *answer;
 
     fail_web();
-    histories[0].exit_reason = "not done within 20s";
-    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "it failed: timed out after 20s");
+    histories[0] = (struct mu_state_history){
+        .node_id = 1, .op = {.resource = "web", .name = "start"}, .slot = MU_SLOT_FAILURE,
+        .agent = {"ocf", "heartbeat", "nginx"}, .call_id = 1, .rc = 6, .status = MU_OP_STATUS_DONE,
+        .exit_reason = "no such file", .params_digest = "", .migrate_source = "",
+        .migrate_target = "", .parts = {"", "", "", ""}};
+    histories[1] = histories[0];
+    histories[1].slot = MU_SLOT_LAST;
+    histories[1].op.name = "stop";
+    histories[1].call_id = 2;
+    histories[1].rc = 0;
+    node_history.count = 2;
+    state.is_quorate = true;
+    sight.snapshot = mu_state_make_snapshot(&state, 1, sight.wall_ms, &arena);
+    sight.plan = mu_annotate_plan(&arena, sight.snapshot, 0);
     answer = mu_show_status(&sight, &arena);
     ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
                      "stays stopped until you fix the cause and clean up the failure");
@@ -1294,7 +1348,9 @@ main(void)
     tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);
     tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
-    tcase_add_test(tcase, a_translated_exit_reason_is_not_repeated);
+    tcase_add_test(tcase, an_exit_reason_is_not_repeated);
+    tcase_add_loop_test(tcase, a_failover_is_ready_only_if_every_area_is_known, 0,
+                        sizeof(readiness_cases) / sizeof(readiness_cases[0]));
     tcase_add_test(tcase, a_clone_instance_that_stays_stopped_is_not_recovered);
     tcase_add_test(tcase, an_outdated_verdict_is_not_shown);
     tcase_add_test(tcase, votes_and_disks_reach_the_problems_and_an_audit);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/field.h"
 #include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -115,6 +116,15 @@ fencing_fault(const json_t *results, const char *name, struct mu_arena *arena)
     return fault;
 }
 
+/* A guest is fenced by the stop of its container, and an armed remote node by its lease. */
+static bool
+needs_fence_check(const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_ACTIVE &&
+           (mu_state_is_voter(node) ||
+            (node->remote.kind == MU_REMOTE_KIND_REMOTE && node->remote.watchdog_ms <= 0));
+}
+
 static struct mu_audit_fault
 fault_of(const struct mu_sight *sight, const struct mu_state_node *node,
          struct mu_arena *arena)
@@ -122,10 +132,7 @@ fault_of(const struct mu_sight *sight, const struct mu_state_node *node,
     const struct mu_config *config = sight->state->config;
     struct mu_audit_fault fault = {.node = node->name};
 
-    /* A guest is fenced by the stop of its container, and an armed remote node by its lease. */
-    if (node->state != MU_NODE_STATE_ACTIVE ||
-        (!mu_state_is_voter(node) &&
-         (node->remote.kind != MU_REMOTE_KIND_REMOTE || node->remote.watchdog_ms > 0))) {
+    if (!needs_fence_check(node)) {
         return fault;
     }
     fault.disk = text_get(sight->readings.disks, node->name, arena);
@@ -339,12 +346,6 @@ node_add(const struct mu_sight *sight, const struct mu_leases *leases,
     }
 }
 
-static bool
-field_is(const json_t *object, const char *name, const char *text)
-{
-    return mu_text_equal_or_null(json_string_value(json_object_get(object, name)), text);
-}
-
 /* Adds one hazard for the failures of a node in drills, or one for its warnings. */
 static void
 drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_arena *arena,
@@ -358,8 +359,8 @@ drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_ar
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *one = json_array_get(findings, i);
 
-        if (field_is(one, "node", node) &&
-            field_is(one, "result", is_failed ? "failed" : "warning") && ++count <= NAMES_MAX) {
+        if (mu_field_is(one, "node", node) &&
+            mu_field_is(one, "result", is_failed ? "failed" : "warning") && ++count <= NAMES_MAX) {
             mu_text_buffer_add(&names, "%s%s (%s)", count > 1 ? ", " : "",
                                text_get(one, "resource", arena), text_get(one, "text", arena));
         }
@@ -426,6 +427,7 @@ mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
     const struct mu_leases *leases = mu_hazard_make_leases(sight, arena);
     json_t *device = NULL;
     json_t *faults = json_array();
+    bool is_checked = sight->state != NULL;
 
     if (votes && votes->device.algorithm != MU_VOTES_NO_DEVICE) {
         device =
@@ -437,7 +439,11 @@ mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
         struct mu_audit_fault fault =
             fault_of(sight, &sight->state->nodes[i], arena);
         struct fencing fencing = fencing_of(leases, &sight->state->nodes[i], fault.fencing, arena);
+        const json_t *check = json_array_get(sight->readings.fencing, i);
 
+        is_checked &= !needs_fence_check(&sight->state->nodes[i]) ||
+                      (mu_field_is(check, "node", fault.node) &&
+                       mu_field_is_true(check, "can_be_fenced"));
         if (fencing.fault || fencing.device || fault.disk) {
             (void)json_array_append_new(
                 faults,
@@ -447,9 +453,10 @@ mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
                           "disk", fault.disk, "devices", fencing.device));
         }
     }
-    return json_pack("{s:o?, s:o?, s:o, s:o*}", "votes",
+    return json_pack("{s:o?, s:o?, s:o, s:b, s:o*}", "votes",
                      json_deep_copy(sight->readings.votes), "quorum_device",
-                     device, "faults", faults, "drill", json_deep_copy(sight->readings.drill));
+                     device, "faults", faults, "fencing_checked", is_checked, "drill",
+                     json_deep_copy(sight->readings.drill));
 }
 
 struct mu_audit_facts
@@ -468,7 +475,7 @@ mu_hazard_read(const json_t *object, struct mu_arena *arena)
                                               text_get(row, "node", arena),
                                               json_is_true(json_object_get(row, "fatal"))};
 
-        if (one.resource && one.node && field_is(row, "result", "failed")) {
+        if (one.resource && one.node && mu_field_is(row, "result", "failed")) {
             *mu_vec_add(arena, &obstacles) = one;
         }
     }

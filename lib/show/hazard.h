@@ -20,9 +20,8 @@ const struct mu_leases *mu_hazard_make_leases(const struct mu_sight *sight,
 struct mu_diagnostics mu_hazard_list(const struct mu_sight *sight,
                                      struct mu_arena *arena);
 
-/* Returns a new object with the fields "votes", "quorum_device", "faults" and, after a drill,
- * "drill".
- * It needs no plan. */
+/* Returns a new object with the fields "votes", "quorum_device", "faults", "fencing_checked" and,
+ * after a drill, "drill". It needs no plan. */
 json_t *mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena);
 
 /* Reads an object with these fields onto 'arena'; any of them may be absent. */

@@ -11,9 +11,11 @@
 #include "base/name_ranges.h"
 #include "base/text.h"
 #include "crm/remote_check.h"
+#include "drill/drill.h"
 #include "sched/sched.h"
 #include "show/diagnostic.h"
 #include "show/hazard.h"
+#include "show/readiness.h"
 #include "tools/common/accounts.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
@@ -37,6 +39,9 @@ struct check {
     struct mu_machine machines[MU_NODES_COUNT_MAX];
     uint32_t machines_count;
     json_t *answers; /* What the machines point into; null without them. */
+    json_t *status;  /* Null for a file. */
+    struct mu_audit_facts facts;
+    json_t *readiness;
     struct mu_diagnostics findings;
     struct mu_diagnostics notes;   /* They do not affect the exit status. */
     struct mu_acl_lines access; /* Who may do what. */
@@ -240,17 +245,72 @@ survey(struct check *check)
 
 /* A running cluster is not assumed to be armed, and has its own votes. */
 static int
-leases_get(struct check *check, struct mu_finding_view *view)
+status_get(struct check *check, struct mu_finding_view *view)
 {
     struct mu_arena *arena = &check->tool->arena;
-    json_t *status = NULL;
-    int code = mu_live_status(check->tool, &status);
-    const struct mu_votes *votes = mu_hazard_read(json_object_get(status, "cluster"), arena).votes;
+    int code = mu_live_status(check->tool, &check->status);
 
+    check->facts = mu_hazard_read(json_object_get(check->status, "cluster"), arena);
     view->leases = mu_leases_make(arena, view->snapshot,
-                                  votes ? votes : mu_votes_assume(arena, view->snapshot->status));
-    json_decref(status);
+                                  check->facts.votes
+                                      ? check->facts.votes
+                                      : mu_votes_assume(arena, view->snapshot->status));
     return code;
+}
+
+/* Returns the daemon's verdict if it is current, which saves an audit. */
+static const struct mu_verdict *
+verdict_get(const struct check *check)
+{
+    const json_t *cluster = json_object_get(check->status, "cluster");
+    struct mu_arena *arena = &check->tool->arena;
+    struct mu_verdict *verdict = mu_arena_new(arena, struct mu_verdict, 1);
+    const struct mu_audit *audit;
+
+    verdict->text = mu_field_text(cluster, "verdict");
+    verdict->tolerates = (uint32_t)mu_field_number(cluster, "tolerates");
+    if (verdict->text) {
+        return verdict;
+    }
+    audit = mu_audit_make_with(arena, check->snapshot, &check->facts);
+    return audit->members > 0 ? mu_verdict_make(arena, audit, NULL) : NULL;
+}
+
+static json_t *
+readiness_build(const struct check *check, const struct mu_finding_view *view)
+{
+    const struct mu_config *config = check->snapshot->config;
+    struct mu_readiness_input input = {.findings = &check->findings,
+                                       .status = check->status,
+                                       .verdict = verdict_get(check),
+                                       .has_fencing = config->options.fencing_enabled,
+                                       .has_self_fencing = view->leases != NULL};
+
+    for (uint32_t i = 0; i < check->machines_count; i++) {
+        input.silent_count += !check->machines[i].has_answered;
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        input.needs_drill |= mu_drill_is_covered(config, i);
+    }
+    return mu_readiness_build(&input, &check->tool->arena);
+}
+
+static void
+readiness_print(const json_t *readiness)
+{
+    const json_t *one;
+    size_t i;
+
+    mu_output_format("Next failover: %s\n", mu_field_text(readiness, "state"));
+    json_array_foreach(json_object_get(readiness, "areas"), i, one)
+    {
+        const char *command = mu_field_text(one, "command");
+
+        mu_output_format("  %-13s  %-7s  %s%s%s\n", mu_field_text(one, "area"),
+                         mu_field_text(one, "state"), mu_field_text(one, "text"),
+                         command ? "; run: " : "", command ? command : "");
+    }
+    mu_output_line("");
 }
 
 /* A remote node's agents need not be on this machine, and each node has checked its own. */
@@ -317,7 +377,8 @@ print_json(const struct check *check)
         (void)json_object_set(nodes, mu_field_text(machine, "node"),
                               json_object_get(machine, "facts"));
     }
-    answer = json_pack("{s:o, s:o, s:o, s:o}", "findings", findings_json(&check->findings), "notes",
+    answer = json_pack("{s:O, s:o, s:o, s:o, s:o}", "failover", check->readiness,
+                       "findings", findings_json(&check->findings), "notes",
                        findings_json(&check->notes), "nodes", nodes, "access",
                        mu_access_json(&check->access));
     mu_tool_print_json(answer);
@@ -358,6 +419,7 @@ write_findings(const struct check *check)
     for (uint32_t i = 0; i < check->machines_count; i++) {
         answered += check->machines[i].has_answered ? 1 : 0;
     }
+    readiness_print(check->readiness);
     if (check->tool->file) {
         mu_output_format("%zu findings; only the configuration in the file was "
                          "checked, not the nodes\n",
@@ -404,7 +466,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
                            mu_sched_plan(&tool->arena, snapshot, 0));
     if (!tool->file) {
         view.lacks_quorum = !snapshot->is_quorate;
-        code = view.leases ? leases_get(check, &view) : MU_TOOL_OK;
+        code = status_get(check, &view);
         code = code ? code : survey(check);
     }
     for (uint32_t i = 0; i < check->machines_count && !view.quorum; i++) {
@@ -424,9 +486,12 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
             mu_finding_merge(&view, &check->notes);
         }
         check->access = mu_access_lines(tool, edit.doc);
+        check->readiness = readiness_build(check, &view);
         write_findings(check);
         code = check->findings.count > 0 ? MU_TOOL_WARNED : MU_TOOL_OK;
     }
+    json_decref(check->readiness);
+    json_decref(check->status);
     json_decref(check->answers);
     mu_cib_edit_close(&edit);
     return code;

@@ -110,7 +110,7 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
     size_t i;
 
     mu_output_format("FAILOVERS (times since the failure was detected; for "
-                     "details, run: muster timeline ID)\n");
+                     "details, run: muster history ID)\n");
     json_array_foreach(list, i, one)
     {
         const char *id = mu_field_text(one, "id");
@@ -136,17 +136,74 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
     }
 }
 
-/* Takes the reference to 'request'. */
+/* Keeps the failovers during which one of the events occurred. */
+static void
+failovers_filter(json_t *history)
+{
+    const json_t *events = json_object_get(history, "notes");
+    json_t *list = json_object_get(history, "failovers");
+
+    for (size_t i = json_array_size(list); i > 0; i--) {
+        const json_t *settled = json_object_get(json_array_get(list, i - 1), "settled_after_ms");
+        const int64_t lost_ms = mu_field_time_or(json_array_get(list, i - 1), "lost", 0);
+        bool has_event = false;
+
+        for (size_t k = 0; k < json_array_size(events) && !has_event; k++) {
+            const int64_t after_ms = mu_field_time_or(json_array_get(events, k), "at", 0) - lost_ms;
+
+            has_event = after_ms >= 0 &&
+                        (!json_is_integer(settled) || after_ms <= json_integer_value(settled));
+        }
+        if (!has_event) {
+            (void)json_array_remove(list, i - 1);
+        }
+    }
+}
+
+/* Writes what follows the events of "history". */
+static void
+write_summary(const struct mu_tool *tool, const json_t *history)
+{
+    const json_t *failovers = json_object_get(history, "failovers");
+    const char *oldest = mu_field_text(history, "oldest");
+
+    if (json_array_size(failovers) > 0) {
+        (void)putchar('\n');
+        write_timelines(tool, failovers);
+    }
+    if (tool->is_quiet) {
+        return;
+    }
+    if (oldest) {
+        mu_output_format("\nThis node has events since %s%s.\n", oldest,
+                         json_is_integer(json_object_get(history, "next"))
+                             ? "; to show more of them, use --since or --full"
+                             : "");
+    }
+    mu_output_line("For the state at a time, run: muster status --at TIME");
+    mu_output_line("For the content of a change, run: muster diff REVISION REVISION");
+}
+
+/* Takes the reference to 'request', which holds the filters. */
 static int
 show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
 {
     json_t *history = NULL;
     const json_t *note;
     size_t i;
-    int code = mu_client_ask(tool, request, &history);
+    const bool has_filters = json_object_size(request) > 0;
+    const bool is_complete = has_chains || has_filters || tool->is_full;
+    int code;
 
+    (void)json_object_set_new(request, "request", json_string("history"));
+    (void)json_object_set_new(request, "limit",
+                              json_integer(is_complete ? ALL_LINES : HISTORY_LINES));
+    code = mu_client_ask(tool, request, &history);
     if (code) {
         return code;
+    }
+    if (has_filters) {
+        failovers_filter(history);
     }
     if (tool->is_json && has_chains) {
         json_array_foreach(json_object_get(history, "notes"), i, note)
@@ -160,27 +217,17 @@ show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
 
             if (has_chains) {
                 write_chained(tool, note);
-            } else if (tool->is_full || !kind || strcmp(kind, "begin") != 0) {
+            } else if (tool->is_full || mu_arguments_has(tool, "--kind") || !kind ||
+                       strcmp(kind, "begin") != 0) {
                 write_note(tool, note);
             }
         }
-        if (!has_chains &&
-            json_array_size(json_object_get(history, "failovers")) > 0) {
-            (void)putchar('\n');
-            write_timelines(tool, json_object_get(history, "failovers"));
+        if (!has_chains) {
+            write_summary(tool, history);
         }
     }
     json_decref(history);
     return MU_TOOL_OK;
-}
-
-int
-mu_muster_events_history(struct mu_tool *tool, int argc, char **argv)
-{
-    return show_notes(tool,
-                      json_pack("{s:s, s:i}", "request", "history", "limit",
-                                tool->is_full ? ALL_LINES : HISTORY_LINES),
-                      false);
 }
 
 static int
@@ -240,8 +287,9 @@ take_list(struct mu_tool *tool, const char *name)
     return list;
 }
 
-int
-mu_muster_events_run(struct mu_tool *tool, int argc, char **argv)
+/* Returns an exit code, and the filters as a new object. */
+static int
+filters_read(struct mu_tool *tool, json_t **ret_request)
 {
     int64_t since_ms = 0;
     int64_t until_ms = 0;
@@ -259,8 +307,36 @@ mu_muster_events_run(struct mu_tool *tool, int argc, char **argv)
                         take_list(tool, "--resource"), "since",
                         time_filter(since_ms, mu_arguments_has(tool, "--since")), "until",
                         time_filter(until_ms, mu_arguments_has(tool, "--until")));
-    if (!request) {
-        return mu_tool_usage(tool, "invalid filter: expected text in UTF-8");
+    *ret_request = request;
+    return request ? MU_TOOL_OK : mu_tool_usage(tool, "invalid filter: expected text in UTF-8");
+}
+
+int
+mu_muster_events_history(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *request = NULL;
+    int code = filters_read(tool, &request);
+    const bool has_filters = json_object_size(request) > 0;
+
+    if (code || argc == 0) {
+        return code ? code : show_notes(tool, request, false);
+    }
+    json_decref(request);
+    if (has_filters || (strcmp(argv[0], "last") != 0 && !strpbrk(argv[0], "0123456789"))) {
+        return mu_tool_usage(tool, "unexpected argument \"%s\"; specify either filters, or a "
+                                   "failover ID or \"last\"", argv[0]);
+    }
+    return mu_muster_events_timeline(tool, argc, argv);
+}
+
+int
+mu_muster_events_run(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *request = NULL;
+    int code = filters_read(tool, &request);
+
+    if (code) {
+        return code;
     }
     if (tool->is_following) {
         const bool has_filters = json_object_size(request) > 0;
@@ -270,8 +346,6 @@ mu_muster_events_run(struct mu_tool *tool, int argc, char **argv)
                                                  "pipe the output through grep")
                            : follow(tool);
     }
-    (void)json_object_set_new(request, "request", json_string("history"));
-    (void)json_object_set_new(request, "limit", json_integer(ALL_LINES));
     return show_notes(tool, request, true);
 }
 

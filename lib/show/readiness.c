@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/readiness.h"
+
+#include "base/field.h"
+
+/* From the best to the worst. */
+enum state { STATE_OK, STATE_OFF, STATE_WARNING, STATE_UNKNOWN, STATE_FAILED };
+enum area { CONFIGURATION, NODES, AUDIT, FENCING, SELF_FENCING, DRILLS, AREAS_COUNT };
+
+struct result {
+    enum state state;
+    const char *text;
+};
+
+static const struct {
+    const char *name;
+    const char *command; /* Shows the details. */
+} areas[AREAS_COUNT] = {
+    [CONFIGURATION] = {"configuration", "muster verify"},
+    [NODES] = {"nodes", "muster status"},
+    [AUDIT] = {"audit", "muster audit"},
+    [FENCING] = {"fencing", "muster fence check"},
+    [SELF_FENCING] = {"self-fencing", "muster fence check"},
+    [DRILLS] = {"drills", "muster drill"},
+};
+
+static void
+worsen(struct result *result, enum state state, const char *text)
+{
+    if (state > result->state) {
+        *result = (struct result){state, text};
+    }
+}
+
+static enum area
+area_of(enum mu_code code)
+{
+    return code == MU_CODE_FENCING        ? FENCING
+           : code == MU_CODE_SELF_FENCING ? SELF_FENCING
+           : code == MU_CODE_NODE || code == MU_CODE_QUORUM || code == MU_CODE_DAEMON
+               ? NODES
+               : CONFIGURATION;
+}
+
+static bool
+is_positive(const json_t *object, const char *name)
+{
+    return mu_field_number(object, name) > 0;
+}
+
+/* Problems of resources are left to the verdict. */
+static void
+problem_count(const json_t *problem, struct result *results, struct mu_arena *arena)
+{
+    static const enum mu_code codes[] = {MU_CODE_DAEMON, MU_CODE_QUORUM, MU_CODE_NODE,
+                                         MU_CODE_FENCING, MU_CODE_SELF_FENCING};
+    const char *severity = mu_field_text(problem, "severity");
+    const char *node = mu_field_text(problem, "node");
+
+    for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
+        if (mu_field_is(problem, "code", mu_diagnostic_code_name(codes[i])) &&
+            !mu_text_equal_or_null(severity, "notice")) {
+            worsen(&results[area_of(codes[i])],
+                   mu_text_equal_or_null(severity, "error") ? STATE_FAILED : STATE_WARNING,
+                   mu_text_make(arena, "%s: %s", node ? node : mu_field_text(problem, "what"),
+                                mu_field_text(problem, "text")));
+        }
+    }
+}
+
+static void
+fencing_assess(const json_t *cluster, struct result *result, struct mu_arena *arena)
+{
+    const json_t *faults = json_object_get(cluster, "faults");
+
+    if (!mu_field_is_true(cluster, "fencing_checked")) {
+        worsen(result, STATE_UNKNOWN, "not every node has passed a fence check");
+    }
+    for (size_t i = 0; i < json_array_size(faults); i++) {
+        const json_t *one = json_array_get(faults, i);
+
+        if (mu_field_text(one, "fencing")) {
+            worsen(result, STATE_FAILED,
+                   mu_text_make(arena, "%s cannot be fenced: %s", mu_field_text(one, "node"),
+                                mu_field_text(one, "fencing")));
+        }
+    }
+}
+
+static struct result
+drills_assess(const json_t *drill, struct mu_arena *arena)
+{
+    const json_t *counts = json_object_get(drill, "counts");
+
+    if (!counts) {
+        return (struct result){STATE_UNKNOWN, "no drill has tested the standby nodes"};
+    }
+    if (is_positive(counts, "failed")) {
+        return (struct result){STATE_FAILED, "a node cannot take over a resource"};
+    }
+    if (is_positive(counts, "outdated") || is_positive(counts, "not tested")) {
+        return (struct result){STATE_UNKNOWN, "some results are missing or outdated"};
+    }
+    if (is_positive(counts, "warning") || is_positive(counts, "partly tested")) {
+        return (struct result){STATE_WARNING, "some tests had warnings or were incomplete"};
+    }
+    return (struct result){STATE_OK, mu_text_make(arena, "passed; the oldest result is from %s",
+                                                  mu_field_text(drill, "at"))};
+}
+
+static void
+cluster_assess(const struct mu_readiness_input *input, struct result *results,
+               struct mu_arena *arena)
+{
+    const json_t *cluster = json_object_get(input->status, "cluster");
+    const json_t *problems = json_object_get(input->status, "problems");
+
+    results[NODES] = (struct result){STATE_OK, "no findings"};
+    results[FENCING] = (struct result){STATE_OK, "every online node passed the last fence check"};
+    results[SELF_FENCING] = (struct result){STATE_OK, "no findings"};
+    results[DRILLS] = drills_assess(json_object_get(cluster, "drill"), arena);
+    fencing_assess(cluster, &results[FENCING], arena);
+    if (input->silent_count > 0) {
+        worsen(&results[NODES], STATE_UNKNOWN, "not every node was checked");
+    }
+    if (is_positive(json_object_get(cluster, "self_fencing"), "unknown")) {
+        worsen(&results[SELF_FENCING], STATE_UNKNOWN, "not every node has reported its lease");
+    }
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        problem_count(json_array_get(problems, i), results, arena);
+    }
+}
+
+static void
+areas_assess(const struct mu_readiness_input *input, struct result *results, struct mu_arena *arena)
+{
+    for (enum area area = CONFIGURATION; area < AREAS_COUNT; area++) {
+        results[area] = (struct result){STATE_UNKNOWN, "requires a running cluster"};
+    }
+    results[CONFIGURATION] = (struct result){STATE_OK, "no findings"};
+    if (input->status) {
+        cluster_assess(input, results, arena);
+    }
+    if (input->verdict) {
+        results[AUDIT] = (struct result){input->verdict->tolerates > 0 ? STATE_OK : STATE_FAILED,
+                                         input->verdict->text};
+    }
+    if (!input->has_fencing) {
+        results[FENCING] = (struct result){STATE_FAILED, "turned off"};
+    }
+    if (!input->has_self_fencing) {
+        results[SELF_FENCING] = (struct result){STATE_OFF, "not configured"};
+    }
+    if (!input->needs_drill) {
+        results[DRILLS] = (struct result){STATE_OFF, "no resource to test"};
+    }
+}
+
+json_t *
+mu_readiness_build(const struct mu_readiness_input *input, struct mu_arena *arena)
+{
+    static const char *const states[] = {"ok", "off", "warning", "unknown", "failed"};
+    static const char *const answers[] = {"ready", "ready", "ready", "unknown", "at risk"};
+    struct result results[AREAS_COUNT];
+    enum state worst = STATE_OK;
+    json_t *rows = json_array();
+
+    areas_assess(input, results, arena);
+    for (size_t i = 0; i < input->findings->count; i++) {
+        const struct mu_diagnostic *one = &input->findings->items[i];
+
+        worsen(&results[area_of(one->code)],
+               one->severity == MU_SEVERITY_ERROR ? STATE_FAILED : STATE_WARNING, NULL);
+    }
+    for (enum area area = CONFIGURATION; area < AREAS_COUNT; area++) {
+        const struct result one = results[area];
+        bool has_details = one.text && one.state > STATE_OFF && (input->status || area == AUDIT);
+
+        worst = one.state > worst ? one.state : worst;
+        (void)json_array_append_new(
+            rows, json_pack("{s:s, s:s, s:s, s:s?}", "area", areas[area].name, "state",
+                            states[one.state], "text", one.text ? one.text : "see the findings",
+                            "command", has_details ? areas[area].command : NULL));
+    }
+    return json_pack("{s:s, s:o}", "state", answers[worst], "areas", rows);
+}
