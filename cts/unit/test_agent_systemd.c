@@ -629,7 +629,7 @@ START_TEST(job_that_never_ends_is_given_up_at_the_deadline)
     start(1, "stuck", "start", 300);
     wait_for(1);
     ck_assert_int_eq(outcomes[0].end, MU_OP_END_TIMEOUT);
-    ck_assert_str_eq(outcomes[0].reason, "not done within 300ms");
+    ck_assert_str_eq(outcomes[0].reason, "");
     start(2, "stuck", "start", MU_STAGE_WAIT_MS);
     mu_exec_kill(executor, 2);
     wait_for(2);

@@ -15,7 +15,6 @@
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/overlap.h"
-#include "base/phrase.h"
 #include "base/prng.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -381,21 +380,6 @@ START_TEST(a_wrong_byte_is_found_where_it_is)
 }
 END_TEST
 
-START_TEST(frozen_phrases_are_translated_in_place)
-{
-    const char *plain = "disk is full";
-    const char *shown = mu_phrase_translate(
-        &arena, "ban of a ends at its time; move of b ends at its time, and has not come "
-                "about; ban of c ends at its time");
-
-    ck_assert_str_eq(shown, "ban of a expired; move of b expired before it completed; "
-                            "ban of c expired");
-    ck_assert_ptr_eq(mu_phrase_translate(&arena, shown), shown);
-    ck_assert_ptr_eq(mu_phrase_translate(&arena, plain), plain);
-    ck_assert_ptr_null(mu_phrase_translate(&arena, NULL));
-}
-END_TEST
-
 int
 main(void)
 {
@@ -420,7 +404,6 @@ main(void)
     tcase_add_test(tcase, errors_are_wrapped_in_front);
     tcase_add_test(tcase, sentences_are_as_printf_writes_them);
     tcase_add_test(tcase, what_steers_a_terminal_is_told_instead);
-    tcase_add_test(tcase, frozen_phrases_are_translated_in_place);
     tcase_add_test(tcase, seeds_repeat);
     tcase_add_test(tcase, two_texts_overlap_up_to_what_differs);
     tcase_add_test(tcase, a_wrong_byte_is_found_where_it_is);

@@ -449,7 +449,7 @@ START_TEST(timeout_kills_the_whole_tree)
     }
     wait_for(1);
     ck_assert_int_eq(outcomes[0].end, MU_OP_END_TIMEOUT);
-    ck_assert_str_eq(outcomes[0].reason, "not done within 1500ms, killed");
+    ck_assert_str_eq(outcomes[0].reason, "");
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
         ck_assert_msg(!is_alive(read_pid(files[i])), "%s is alive", files[i]);
     }
@@ -466,8 +466,7 @@ START_TEST(agent_that_ignores_sigterm_is_killed)
     (void)read_pid("pid"); /* Its time ends only while the loop turns. */
     wait_for(1);
     ck_assert_int_eq(outcomes[0].end, MU_OP_END_TIMEOUT);
-    ck_assert_str_eq(outcomes[0].reason,
-                     "not done within 1s, killed: waiting for godot");
+    ck_assert_str_eq(outcomes[0].reason, "waiting for godot");
     ck_assert(!is_alive(read_pid("pid")));
 }
 END_TEST

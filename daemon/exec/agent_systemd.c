@@ -436,8 +436,7 @@ on_loaded(sd_bus_message *message, void *user, sd_bus_error *error)
     }
     if (sd_bus_message_read(message, "o", &path) < 0 ||
         !mu_text_format(op->unit_path, sizeof(op->unit_path), "%s", path)) {
-        /* Frozen: see base/phrase.h. */
-        op_reason(op, "systemd's answer for %s makes no sense", op->unit);
+        op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
         return 0;
     }
@@ -672,8 +671,7 @@ on_states(sd_bus_message *message, void *user, sd_bus_error *error)
     }
     op->active_state[0] = '\0';
     if (states_read(op, message) < 0 || op->active_state[0] == '\0') {
-        /* Frozen: see base/phrase.h. */
-        op_reason(op, "systemd's answer for %s makes no sense", op->unit);
+        op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
     } else if (op->step == STEP_JUDGE) {
         states_judge(op);
@@ -717,8 +715,7 @@ on_job(sd_bus_message *message, void *user, sd_bus_error *error)
     }
     if (sd_bus_message_read(message, "o", &path) < 0 ||
         !mu_text_format(op->job_path, sizeof(op->job_path), "%s", path)) {
-        /* Frozen: see base/phrase.h. */
-        op_reason(op, "systemd's answer for %s makes no sense", op->unit);
+        op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
     }
     return 0; /* Goes on with JobRemoved. */
@@ -804,7 +801,7 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
     systemd->ops = op;
     mu_loop_timer_init(&op->timer, systemd->config.loop, on_op_timer, op);
     if (mu_unit_name_make(unit, op->unit, sizeof(op->unit)) < 0) {
-        op_reason(op, "\"%s\" cannot be the name of a unit", unit);
+        op_reason(op, "\"%s\" is not a valid unit name", unit);
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
         return op;
     }

@@ -755,7 +755,8 @@ own_tell(const struct mu_exec_op *op)
                                             .operation = op->request.op.name},
                     "node \"%s\" was powered off and remains off: fence device "
                     "\"%s\" cannot power it on: %s",
-                    op->request.target, op->request.op.resource, op->reason);
+                    op->request.target, op->request.op.resource,
+                    op->end == MU_OP_END_TIMEOUT ? "timed out" : op->reason);
     }
 }
 

@@ -218,7 +218,7 @@ calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
 
     if (is_misplaced(op, ability)) {
         mu_exec_op_reason(op,
-                          "%s lets in only the node that runs it: remove the "
+                          "%s can only unfence the node that it runs on; remove the "
                           "location constraint that keeps %s off %s",
                           op->request.type, op->request.op.resource,
                           op->request.target);
@@ -318,18 +318,16 @@ list_judge(struct mu_exec_op *op)
     if (rc == -ENOTUNIQ) {
         mu_exec_op_reason(
             op,
-            "%s has several plugs called %s: name them all in its "
+            "%s has several ports named %s; list them all in its "
             "pcmk_host_map",
             op->request.op.resource, wanted_of(op));
     } else if (rc == -ENOENT) {
         mu_exec_op_reason(op,
-                          /* Frozen: see base/phrase.h. */
-                          "%s does not know %s: its list has no such name; "
-                          "pcmk_host_map says what a device calls a node",
+                          "%s does not know %s: the name is not in the device's port list; "
+                          "map the node to a port with pcmk_host_map",
                           op->request.op.resource, wanted_of(op));
     } else if (op->reason[0] == '\0') {
-        /* Frozen: see base/phrase.h. */
-        mu_exec_op_reason(op, "%s does not say which nodes it knows",
+        mu_exec_op_reason(op, "%s did not return a port list",
                           op->request.op.resource);
     }
     if (op->end == MU_OP_END_EXITED) {

@@ -30,7 +30,6 @@ static enum mu_agent_class class_resolve(const struct mu_exec_op *op);
 static void unit_start(struct mu_exec_op *op);
 static void on_unit(void *user, const struct mu_agent_systemd_result *result);
 static void unit_cancel(struct mu_exec_op *op, enum mu_op_end end);
-static void timeout_explain(struct mu_exec_op *op);
 static bool fence_answer(struct mu_exec_op *op);
 static void op_launch(struct mu_exec_op *op);
 static int command_make(struct mu_exec_op *op,
@@ -208,9 +207,6 @@ unit_cancel(struct mu_exec_op *op, enum mu_op_end end)
     mu_agent_systemd_cancel(op->unit_op);
     op->unit_op = NULL;
     mu_exec_op_result(op, end, 1);
-    if (end == MU_OP_END_TIMEOUT) {
-        timeout_explain(op);
-    }
     mu_exec_op_report_later(op);
 }
 
@@ -271,7 +267,7 @@ op_launch(struct mu_exec_op *op)
         if (rc < 0) {
             mu_errbuf_set(&err, "%s cannot be run: %s%s", command.path,
                           strerror(-rc),
-                          rc == -ENOENT ? " (its interpreter)" : "");
+                          rc == -ENOENT ? " (interpreter not found)" : "");
             op_refuse(op, rc, err.text);
         }
     }
@@ -475,12 +471,8 @@ op_killed(struct mu_exec_op *op, const struct mu_exec_exit *exit)
     if (exit->is_leader_alive) {
         leader_linger(op);
     }
-    if (op->end == MU_OP_END_TIMEOUT) {
-        timeout_explain(op);
-    }
     if (exit->has_survivors) {
-        mu_exec_op_reason(op, "could not be killed: a process hangs in the "
-                              "kernel");
+        mu_exec_op_reason(op, "could not be killed: a process is in uninterruptible sleep");
         mu_log(MU_TRACE_ERROR,
                "cannot kill the %s operation of resource \"%s\": a process is in "
                "uninterruptible sleep",
@@ -495,23 +487,6 @@ op_killed(struct mu_exec_op *op, const struct mu_exec_exit *exit)
         return;
     }
     mu_exec_op_report(op);
-}
-
-/* Puts what the agent said last behind what we have to say. */
-static void
-timeout_explain(struct mu_exec_op *op)
-{
-    int64_t timeout_ms = op->request.timeout_ms;
-    bool is_whole = timeout_ms % 1000 == 0;
-    char said[MU_REASON_SIZE_MAX + 2] = "";
-
-    if (op->reason[0] != '\0') {
-        (void)mu_text_format(said, sizeof(said), ": %s", op->reason);
-    }
-    mu_exec_op_reason(op, "not done within %" PRId64 "%s%s%s",
-                      is_whole ? timeout_ms / 1000 : timeout_ms,
-                      is_whole ? "s" : "ms", op->process.streams ? ", killed" : "",
-                      said);
 }
 
 /* Leaves a process that cannot be killed to be reaped when it ends. */

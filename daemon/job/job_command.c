@@ -304,7 +304,7 @@ failure_describe(const struct launch *launch, int error, struct mu_arena *arena)
 
     switch (launch->step) {
     case STEP_PROCESS:
-        result.text = mu_text_make(arena, "no process: %s", cause);
+        result.text = mu_text_make(arena, "cannot create a process: %s", cause);
         break;
     case STEP_CGROUP:
         result.text = mu_text_make(arena, "cannot join the job's cgroup on %s: %s", node, cause);
@@ -314,8 +314,8 @@ failure_describe(const struct launch *launch, int error, struct mu_arena *arena)
                                    launch->command->session->name, cause);
         break;
     case STEP_DIRECTORY:
-        /* Frozen: see base/phrase.h. */
-        result.text = mu_text_make(arena, "folder %s on %s: %s", launch->directory, node, cause);
+        result.text =
+            mu_text_make(arena, "working directory %s on %s: %s", launch->directory, node, cause);
         break;
     case STEP_OUTPUT:
         result.text = mu_text_make(arena, "output file %s on %s: %s", launch->output, node, cause);

@@ -193,7 +193,8 @@ command_run(void)
         return refusal_make(err.text);
     }
     if (pipe2(ends, O_CLOEXEC) < 0) {
-        return refusal_make(mu_text_make(&self.run_arena, "no pipe: %s", strerror(errno)));
+        return refusal_make(
+            mu_text_make(&self.run_arena, "cannot create a pipe: %s", strerror(errno)));
     }
     (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
     /* Only the owner of a pipe can open it as /dev/stdout or /dev/stderr. */

@@ -153,7 +153,7 @@ orphans_kill(struct run *run, const char *cgroup)
         return;
     }
     mu_job_cgroup_remove_everywhere(cgroup);
-    conclude(run, MU_JOB_SIGNALLED, SIGKILL, "the process that watches it was killed");
+    conclude(run, MU_JOB_SIGNALLED, SIGKILL, "its supervisor process was killed");
 }
 
 static void

@@ -44,7 +44,6 @@ user_find(struct mu_job_session *session, const struct mu_job_order *order, stru
         strncmp(order->user, "uid ", 4) == 0 ? getpwuid(order->spec.uid) : getpwnam(order->user);
     gid_t none = 0;
 
-    /* Both messages are frozen: see base/phrase.h. */
     if (!user) {
         mu_errbuf_set(err, "user %s is not known on %s", order->user, order->node);
         return false;
@@ -52,7 +51,7 @@ user_find(struct mu_job_session *session, const struct mu_job_order *order, stru
     if (user->pw_uid != order->spec.uid) {
         mu_errbuf_set(err,
                       "user %s has uid %u on %s, and %u where the job was submitted; "
-                      "give it the same one everywhere",
+                      "use the same uid on all nodes",
                       order->user, (unsigned)user->pw_uid, order->node, (unsigned)order->spec.uid);
         return false;
     }

@@ -146,11 +146,14 @@ on_answer(void *user, const struct mu_exec_result *result)
     }
     (void)json_object_set_new(question->way, "state", json_string(state));
     if (strcmp(state, "failed") == 0) {
-        (void)json_object_set_new(question->way, "text",
-                                  json_string(result->exit_reason
-                                                  ? result->exit_reason
-                                                  /* Frozen: see base/phrase.h. */
-                                                  : "it does not say why"));
+        const char *reason = result->exit_reason;
+
+        (void)json_object_set_new(
+            question->way, "text",
+            result->end == MU_OP_END_TIMEOUT
+                ? json_sprintf("timed out after %lld ms%s%s", (long long)result->exec_ms,
+                               reason ? ": " : "", reason ? reason : "")
+                : json_string(reason ? reason : "the agent gave no reason"));
     }
     check->waiting--;
     check_settle(check);

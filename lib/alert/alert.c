@@ -5,7 +5,6 @@
 
 #include "base/index.h"
 #include "base/panic.h"
-#include "base/phrase.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -187,7 +186,7 @@ mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fenc
             : *fence->device ? fence->device
                              : "nobody",
             is_done ? "OK" : "Error", is_done || !*fence->reason ? "" : ": ",
-            is_done ? "" : mu_phrase_translate(arena, fence->reason)));
+            is_done ? "" : fence->reason));
     return draft_end(&draft, MU_ALERT_FENCING,
                      is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
 }

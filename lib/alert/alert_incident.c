@@ -6,10 +6,10 @@
 #include "base/index.h"
 #include "base/name_ranges.h"
 #include "base/panic.h"
-#include "base/phrase.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/names.h"
 #include "replica/remotes.h"
 
 enum {
@@ -270,7 +270,7 @@ find_fencing(struct update *update)
                 mu_text_make(
                     update->scratch, "fencing (%s) of %s failed%s%s",
                     fence->action, node->name, *fence->reason ? ": " : "",
-                    mu_phrase_translate(update->scratch, fence->reason)),
+                    fence->reason),
                 mu_alert_describe_fence(state, fence, false, update->scratch));
         }
     }
@@ -343,8 +343,9 @@ find_failures(struct update *update)
                      mu_text_make(update->scratch, "%s of %s on %s failed: %s",
                                   row->op.name, row->op.resource, node->name,
                                   *row->exit_reason
-                                      ? mu_phrase_translate(update->scratch,
-                                                            row->exit_reason)
+                                      ? mu_names_exit_reason(update->scratch,
+                                                             row->status == MU_OP_STATUS_TIMEOUT,
+                                                             row->exit_reason)
                                       : mu_alert_describe_outcome(row)),
                      mu_alert_describe_result(state, row, update->scratch));
         }

@@ -2,7 +2,6 @@
 #include "api/fence_answers.h"
 
 #include "base/field.h"
-#include "base/phrase.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -45,16 +44,11 @@ way_add(json_t *ways, const json_t *way, const char *node, const char *by,
     const char *fault = fault_of(way, is_member);
 
     if (target && strcmp(target, node) == 0) {
-        struct mu_arena arena;
-
-        mu_arena_init(&arena, 64 << 20);
-        fault = mu_phrase_translate(&arena, fault);
         (void)json_array_append_new(
             ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*}", "device",
                             mu_field_text(way, "device"), "level", level_of(way), "by", by, "state",
                             mu_field_text(way, "state"), "good", !fault, "text", fault, "lease",
                             json_object_get(way, "lease")));
-        mu_arena_done(&arena);
     }
 }
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "explain/why_bundle.h"
@@ -387,7 +386,7 @@ block_text(const struct mu_why *why, uint32_t instance)
     if (op && op->task == MU_OP_TASK_STOP && !has_fencing) {
         return mu_text_make(
             why->arena, "%s, and %s cannot be fenced",
-            mu_phrase_translate(why->arena, mu_names_failure(why->arena, op)),
+            mu_names_failure(why->arena, op),
             node_name(why, about->current));
     }
     if (about->active_count > 1) {
@@ -398,7 +397,7 @@ block_text(const struct mu_why *why, uint32_t instance)
     }
     return mu_text_make(
         why->arena, "%s, and on-fail is block",
-        mu_phrase_translate(why->arena, mu_names_failure(why->arena, op)));
+        mu_names_failure(why->arena, op));
 }
 
 /* Half of the members cannot give up a remote node, which the other half might still use. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "explain/why.h"
 #include "explain/why_bundle.h"
@@ -221,7 +220,7 @@ mu_why_failure(const struct mu_why *why, uint32_t instance, uint32_t node)
     return newest;
 }
 
-/* ": its start returned 1, error, the disk is full", unless that is told
+/* ": its start failed: the disk is full", unless that is told
  * anyway. */
 static const char *
 cause_text(const struct mu_why *why, const struct mu_plan_reason *reason)
@@ -231,7 +230,7 @@ cause_text(const struct mu_why *why, const struct mu_plan_reason *reason)
             ? NULL
             : mu_why_failure(why, reason->other, reason->node);
 
-    return op ? mu_phrase_translate(why->arena, mu_names_failure(why->arena, op)) : "";
+    return op ? mu_names_failure(why->arena, op) : "";
 }
 
 static const char *
@@ -277,8 +276,7 @@ failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 
     return mu_text_make(
         why->arena, "%s%s%s", before[reason->kind] ? before[reason->kind] : "",
-        mu_phrase_translate(why->arena,
-                            mu_names_failure(why->arena, reason->op)),
+        mu_names_failure(why->arena, reason->op),
         is_block              ? ", and on-fail is block"
         : after[reason->kind] ? after[reason->kind]
                               : "");

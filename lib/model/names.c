@@ -424,21 +424,40 @@ mu_names_is_hidden(const char *value)
            (length > 0 && strspn(value, "*") == length);
 }
 
-/* Frozen: this text, with the names of mu_names_rc(), becomes the reason of a
- * fencing, which is replicated. */
 const char *
 mu_names_failure(struct mu_arena *arena, const struct mu_status_op *op)
 {
+    static const char *const outcomes[] = {
+        [1] = "failed",
+        [2] = "failed (invalid parameter)",
+        [3] = "failed (unimplemented feature)",
+        [4] = "failed (insufficient privileges)",
+        [5] = "failed (not installed)",
+        [6] = "failed (not configured)",
+        [7] = "found it not running",
+    };
+    const char *reason = op && op->exit_reason ? op->exit_reason : "";
+
     if (!op) {
         return "an operation failed";
     }
     if (op->status == MU_OP_STATUS_TIMEOUT) {
         return mu_text_make(arena, "its %s timed out", op->key.name);
     }
-    return mu_text_make(arena, "its %s returned %d, %s%s%s", op->key.name,
-                        (int)op->rc, mu_names_rc(op->rc),
-                        op->exit_reason && *op->exit_reason ? ", " : "",
-                        op->exit_reason ? op->exit_reason : "");
+    if (op->rc > 0 && (size_t)op->rc < COUNT(outcomes)) {
+        return mu_text_make(arena, "its %s %s%s%s", op->key.name, outcomes[op->rc],
+                            *reason ? ": " : "", reason);
+    }
+    return mu_text_make(arena, "its %s returned %d, %s%s%s", op->key.name, (int)op->rc,
+                        mu_names_rc(op->rc), *reason ? ", " : "", reason);
+}
+
+const char *
+mu_names_exit_reason(struct mu_arena *arena, bool is_timeout, const char *exit_reason)
+{
+    const char *reason = exit_reason ? exit_reason : "";
+
+    return is_timeout ? mu_text_make(arena, "timed out%s%s", *reason ? ": " : "", reason) : reason;
 }
 
 const char *

@@ -30,6 +30,10 @@ const char *mu_names_rc(int32_t rc);
 const char *mu_names_failure(struct mu_arena *arena,
                              const struct mu_status_op *op);
 
+/* Returns the exit reason, or "", for a message that does not give the operation's status. An exit
+ * reason does not repeat that the operation has timed out, so this function adds it. */
+const char *mu_names_exit_reason(struct mu_arena *arena, bool is_timeout, const char *exit_reason);
+
 /* Read a word. Return false, and leave the result alone, when it is none. */
 bool mu_names_parse_role(const char *text, enum mu_role *ret_role);
 bool mu_names_parse_on_fail(const char *text, enum mu_on_fail *ret_on_fail);

@@ -7,6 +7,8 @@
 #include "model/exposure.h"
 #include "model/names.h"
 #include "node/core_private.h"
+#include "replica/feature.h"
+#include "replica/old_reason.h"
 #include "replica/removed.h"
 
 struct mu_agents *
@@ -356,11 +358,16 @@ mu_agents_kill(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id)
 }
 
 struct mu_op_result
-mu_agents_make_result(const struct mu_core *core, const struct mu_exec_result *event)
+mu_agents_make_result(struct mu_core *core, const struct mu_exec_result *event)
 {
+    const char *reason = event->exit_reason ? event->exit_reason : "";
+
+    if (mu_state_level(&core->state) < MU_FEATURE_REASON_CODES) {
+        reason = mu_old_reason_escape(&core->scratch, reason);
+    }
     return (struct mu_op_result){.end = event->end,
                                  .rc = event->rc,
                                  .exec_ms = event->exec_ms,
                                  .wall_ms = core->wall_ms,
-                                 .reason = event->exit_reason ? event->exit_reason : ""};
+                                 .reason = reason};
 }

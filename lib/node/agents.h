@@ -97,8 +97,7 @@ void mu_agents_add_meta(struct mu_core *core, struct mu_link_do *run, const stru
                         uint32_t count);
 void mu_agents_start(struct mu_core *core, struct mu_agents *agents, const struct mu_link_do *run);
 void mu_agents_kill(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id);
-struct mu_op_result mu_agents_make_result(const struct mu_core *core,
-                                          const struct mu_exec_result *event);
+struct mu_op_result mu_agents_make_result(struct mu_core *core, const struct mu_exec_result *event);
 
 /* overtime.c: extends the deadlines of pending operations. */
 /* Lets the executor raise the timeout of 'request', which is not configured, where it can. */

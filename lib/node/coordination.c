@@ -313,7 +313,7 @@ action_fill(const struct mu_state *state, const struct mu_snapshot *snapshot,
 {
     const struct mu_status *status = snapshot->status;
     struct mu_pair *meta =
-        mu_arena_new(scratch, struct mu_pair, from->meta_count + 1);
+        mu_arena_new(scratch, struct mu_pair, from->meta_count + 2);
     uint32_t *after =
         mu_arena_new(scratch, uint32_t, from->after_count + 1);
 
@@ -351,7 +351,7 @@ action_fill(const struct mu_state *state, const struct mu_snapshot *snapshot,
     }
 }
 
-/* action_fill() has left space for one more meta attribute. */
+/* action_fill() has left space for two more meta attributes. */
 static void
 fence_cause_add(const struct mu_plan *plan, const struct mu_action *from,
                 struct mu_state_action *to)
@@ -361,6 +361,10 @@ fence_cause_add(const struct mu_plan *plan, const struct mu_action *from,
 
     if (cause) {
         to->meta[to->meta_count++] = (struct mu_pair){MU_FENCE_CAUSE, cause};
+    }
+    if (cause && plan->nodes_before[from->node].unclean_resource) {
+        to->meta[to->meta_count++] = (struct mu_pair){
+            MU_FENCE_CAUSE_RESOURCE, plan->nodes_before[from->node].unclean_resource};
     }
 }
 

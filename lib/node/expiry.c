@@ -96,8 +96,7 @@ expired_find(struct endings *endings, const struct mu_overrides *overrides)
         }
         if (one->until_ms <= core->wall_ms) {
             end_add(endings, one,
-                    one->is_once ? "ends at its time, and has not come about"
-                                 : "ends at its time");
+                    one->is_once ? "expired before it completed" : "expired");
         } else {
             core->expiry.due = mu_instant_min(
                 core->expiry.due,
@@ -169,7 +168,7 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
             continue;
         }
         if (is_node_lost(core, one)) {
-            end_add(endings, one, "is given up: that node is lost");
+            end_add(endings, one, "failed: the node was lost");
             continue;
         }
         if (has_flight(core, one)) {
@@ -189,14 +188,11 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
                  mu_intent_is_lasting(&core->scratch, one, snapshot))) {
                 end_add(endings, one,
                         one->kind == MU_OVERRIDE_RESTART
-                            ? "is stopped and starts again"
-                            : "is where it was to be");
+                            ? "has finished its stop phase"
+                            : "completed");
             }
         } else if (is_idle && mu_plan_is_empty(plan)) {
-            end_add(endings, one,
-                    /* Frozen: see base/phrase.h. */
-                    "is given up: the cluster is at rest, and it has not come "
-                    "about");
+            end_add(endings, one, "failed: the cluster became idle without completing it");
         }
     }
 }
@@ -217,7 +213,7 @@ propose(const struct endings *endings)
     struct mu_doc *doc;
 
     if (endings->message.length > MU_CHANGE_TEXT_SIZE_MAX / 2) {
-        config.message = mu_text_make(&core->scratch, "%u overrides are over",
+        config.message = mu_text_make(&core->scratch, "%u overrides ended",
                                       endings->count);
     }
     if (mu_doc_parse(state->config_xml, &doc, NULL) < 0) {

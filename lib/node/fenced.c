@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "base/phrase.h"
+#include "model/names.h"
 #include "model/params.h"
 #include "node/core_private.h"
 #include "replica/fence_request.h"
@@ -121,8 +121,9 @@ mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
             core, MU_TRACE_ERROR, MU_TOPIC_SELF,
             "cannot stop resource \"%s\" on this node, which was fenced: %s",
             exec->op.resource,
-            event->exit_reason
-                ? mu_phrase_translate(&core->scratch, event->exit_reason)
+            event->exit_reason || event->end == MU_OP_END_TIMEOUT
+                ? mu_names_exit_reason(&core->scratch, event->end == MU_OP_END_TIMEOUT,
+                                       event->exit_reason)
                 : "the agent gave no reason");
         active_add(core, exec->op.resource);
     }

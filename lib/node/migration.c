@@ -74,7 +74,8 @@ departure_consider(struct mu_core *core, struct mu_agents *agents,
          mu_lease_report_is_lapsed(core, pending->migrate_target))) {
         mu_execution_fail(core, pending, "the target was lost during the migration");
     } else if (!target || !mu_state_is_reachable(&core->state, target->id)) {
-        mu_execution_fail(core, pending, "the target was lost before the move began");
+        mu_execution_fail(core, pending,
+                          "the target node was lost before the live migration started");
     } else if (mu_lease_report_is_lapsed(core, pending->migrate_target)) {
         mu_execution_refuse(core, pending->op_id);
     } else {

@@ -142,7 +142,9 @@ mask_status(struct mu_redaction *redaction, struct mu_state *state)
         mask_pairs(redaction, state->tickets[i].attributes, state->tickets[i].attributes_count);
     }
     for (uint32_t i = 0; i < state->fences_count; i++) {
-        mu_redact_text(redaction, &state->fences[i].reason);
+        mu_redact_text(redaction, &state->fences[i].failure.text);
+        mu_redact_text(redaction, &state->fences[i].obstacle.text);
+        mu_redact_text(redaction, &state->fences[i].cause_resource);
         mu_redact_text(redaction, &state->fences[i].cause);
     }
     for (uint32_t i = 0; i < state->actions_count; i++) {

@@ -437,8 +437,8 @@ proposal_commit(struct mu_apply *apply)
         mu_apply_jobs_commit(apply, &proposal);
         return;
     }
-    former =
-        mu_removed_list(apply->scratch, state->config, mu_state_level(state) >= MU_FEATURE_RULES_0_3);
+    former = mu_removed_list(apply->scratch, state->config,
+                             mu_state_level(state) >= MU_FEATURE_RULES_0_3);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {

@@ -574,7 +574,7 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
     row->expected_rc = 0;
     row->status = MU_OP_STATUS_DONE;
     row->changed_ms = mu_apply_bound_wall_ms(apply, body->wall_ms);
-    row->exit_reason = mu_state_text(state, "reported from outside");
+    mu_reason_set_exit(state, row, MU_FAILURE_REPORTED, NULL);
     if (mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         mu_apply_count_failure(apply, found->id, key.op);
     }

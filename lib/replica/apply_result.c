@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/panic.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -54,6 +53,7 @@ entry_make(const struct mu_pending_op *pending, const struct mu_body_result *bod
                                      .op = pending->op,
                                      .agent = pending->agent,
                                      .expected_rc = pending->expected_rc,
+                                     .reason_code = body->reason_code,
                                      .params_digest = body->params_digest,
                                      .parts = body->parts,
                                      .migrate_source = pending->migrate_source,
@@ -119,7 +119,7 @@ row_write(struct mu_apply *apply, struct mu_state_history entry, enum mu_slot sl
     row->status = entry.status;
     row->changed_ms = mu_apply_bound_wall_ms(apply, entry.changed_ms);
     row->exec_ms = entry.exec_ms;
-    row->exit_reason = mu_state_text(state, entry.exit_reason);
+    mu_reason_set_exit(state, row, entry.reason_code, entry.exit_reason);
     params_write(state, row, &entry);
     if (slot != MU_SLOT_LAST) {
         row->parts = mu_state_no_parts();
@@ -219,7 +219,7 @@ result_trace(struct mu_apply *apply, const struct mu_state_history *entry,
             ? "timed out"
             : mu_text_make(apply->scratch, "exit code %d", result->rc),
         has_reason ? ", " : "",
-        has_reason ? mu_phrase_translate(apply->scratch, result->reason) : "");
+        has_reason ? result->reason : "");
 }
 
 /* Tells whether no operation has shown the resource to be active on the node of 'stop'. A

@@ -13,6 +13,7 @@
 #include "replica/apply_writers.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
+#include "replica/old_reason.h"
 #include "replica/removed.h"
 
 bool
@@ -243,6 +244,9 @@ level_settle(struct mu_state *state)
             state->fences[i].lease_due_ms = 0;
             state->fences[i].is_by_lease = false;
         }
+    }
+    if (mu_state_level(state) < MU_FEATURE_REASON_CODES) {
+        mu_old_reason_downgrade(state);
     }
 }
 

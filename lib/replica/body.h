@@ -159,6 +159,7 @@ struct mu_body_result {
     struct mu_state_parts parts;
     bool has_moved; /* Likewise: before this look, a live move from here has
                        ended of which the state does not know. */
+    enum mu_failure_code reason_code; /* Never sent: set only if the replica made the result. */
 };
 
 struct mu_body_recurring {

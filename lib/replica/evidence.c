@@ -10,9 +10,6 @@
 
 static const size_t PARAMS_SIZE_MAX = (size_t)1 << 30;
 
-/* The exit reason of a history row that no agent has reported. */
-static const char PRESUMED[] = "presumed active: removed without a probe";
-
 static bool
 is_op(const struct mu_state_history *row, const char *op_name)
 {
@@ -144,14 +141,14 @@ void
 mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row)
 {
     if (mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
-        row->exit_reason = mu_state_text(state, PRESUMED);
+        mu_reason_set_exit(state, row, MU_FAILURE_PRESUMED, NULL);
     }
 }
 
 bool
 mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row)
 {
-    return strcmp(row->exit_reason, PRESUMED) == 0 &&
+    return row->reason_code == MU_FAILURE_PRESUMED &&
            mu_state_level(state) >= MU_FEATURE_RULES_0_3;
 }
 

@@ -24,6 +24,8 @@ enum {
     MU_FEATURE_FALLBACK = 9,
     /* All nodes record displaced promoted roles, and demoted instances that must stop. */
     MU_FEATURE_DRAINED_ROLE = 9,
+    /* The reasons of failures are codes with arguments; see replica/reason.h. */
+    MU_FEATURE_REASON_CODES = 9,
     /* A request to fence names its action, and is also carried out for a node that has left. */
     MU_FEATURE_FENCE_REQUEST = 9,
     /* A ticket change is committed to disk, and a ticket ends with its lease. */

@@ -6,7 +6,6 @@
 
 #include "base/digest.h"
 #include "base/panic.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "model/device.h"
 #include "model/lease.h"
@@ -14,6 +13,7 @@
 #include "replica/apply_link.h"
 #include "replica/fence_private.h"
 #include "replica/fence_request.h"
+#include "replica/old_reason.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -92,12 +92,13 @@ attempt_hold(struct mu_apply *apply, struct mu_state_fence *fence)
     fence->state = MU_FENCE_PAUSING;
     fence->executor_id = 0;
     fence->due_ms = INT64_MAX;
-    fence->reason = mu_state_text(apply->state, "there is no quorum");
+    mu_reason_set_failure(apply->state, fence,
+                          (struct mu_failure_reason){.code = MU_FAILURE_NO_QUORUM});
 }
 
+/* Ends a round, for the reason that the caller has recorded. */
 static void
-attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
-              const char *reason)
+attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence)
 {
     int64_t pause_ms = 1000;
     const struct mu_trace about = {
@@ -105,8 +106,7 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
         .kind = MU_LOG_FENCING_FAILED};
 
     if (is_for_offline_node(apply->state, fence) && fence->action_index == MU_PLAN_NONE) {
-        fence->reason = mu_state_text(apply->state, reason);
-        fence_end(apply, fence, false, mu_phrase_translate(apply->scratch, reason));
+        fence_end(apply, fence, false, fence->reason);
         fence->due_ms = apply->state->time_ms + LATE_MS;
         return;
     }
@@ -126,11 +126,9 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence,
     fence->tries = 0;
     fence->due_ms = apply->state->time_ms +
                     pause_ms;
-    fence->reason = mu_state_text(apply->state, reason);
     mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_FENCE, &about,
                    "cannot fence node \"%s\": %s; retrying in %lld s",
-                   about.node, mu_phrase_translate(apply->scratch, reason),
-                   (long long)(pause_ms / 1000));
+                   about.node, fence->reason, (long long)(pause_ms / 1000));
 }
 
 static struct mu_params_context
@@ -541,18 +539,25 @@ flights_delay(struct mu_state *state, const struct mu_state_fence *fence)
     }
 }
 
-/* Explains a round that ends at a lease step which cannot be tried. The failure of a device
- * before it is at least as likely to lead to the remedy. */
-static const char *
-lease_explain(const struct mu_state_fence *fence, const struct steps *steps,
-              const char *obstacle, struct mu_arena *arena)
+/* Records why 'step' cannot be tried. The failure of a device before a lease step is kept,
+ * because it is at least as likely to lead to the remedy. */
+static void
+obstacle_record(struct mu_state *state, struct mu_state_fence *fence, const struct steps *steps,
+                const struct step *step)
 {
-    /* Frozen: see base/phrase.h. */
-    const char *own = obstacle ? obstacle : "no other member can confirm that its lease expires";
+    struct mu_failure_reason reason = {.code = MU_FAILURE_NO_EXECUTOR};
 
-    return steps->count > 1 && *fence->reason && !strstr(fence->reason, own)
-               ? mu_text_make(arena, "%s; and %s", fence->reason, own)
-               : own;
+    if (may_run_agent(state, step)) {
+        mu_reason_set_failure(state, fence, reason);
+        return;
+    }
+    if (!mu_fence_lease_find_obstacle(state, fence->target_id, &reason)) {
+        reason.code = MU_FAILURE_NO_LEASE_EXECUTOR;
+    }
+    if (steps->count <= 1) {
+        mu_reason_set_failure(state, fence, (struct mu_failure_reason){0});
+    }
+    mu_reason_set_obstacle(state, fence, reason);
 }
 
 static void
@@ -561,7 +566,7 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
     struct mu_state *state = apply->state;
     struct mu_fence_attempt attempt;
     struct step step;
-    const char *obstacle = NULL;
+    struct mu_failure_reason obstacle;
     const struct mu_trace about = {
         .node = mu_apply_node_name(apply, fence->target_id)};
 
@@ -576,8 +581,9 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
         return;
     }
     if (!mu_fence_describe(state, fence, apply->scratch, &attempt)) {
-        /* Frozen: see base/phrase.h. */
-        attempt_pause(apply, fence, "no fence device can switch it");
+        mu_reason_set_failure(state, fence,
+                              (struct mu_failure_reason){.code = MU_FAILURE_NO_DEVICE});
+        attempt_pause(apply, fence);
         return;
     }
     step = (struct step){
@@ -586,20 +592,17 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
     fence->device = mu_state_text(state, attempt.device == MU_CONFIG_NONE
                                              ? MU_LEASE_DEVICE
                                              : state->config->resources[attempt.device].id);
-    if (!may_run_agent(state, &step)) {
-        obstacle = mu_fence_lease_find_obstacle(state, fence->target_id, apply->scratch);
-    }
-    if (fence->executor_id == 0 || obstacle) {
+    if (fence->executor_id == 0 ||
+        (!may_run_agent(state, &step) &&
+         mu_fence_lease_find_obstacle(state, fence->target_id, &obstacle))) {
         const struct steps steps = steps_make(state, fence, apply->scratch);
 
         if (level_skip(fence, &steps)) {
             attempt_begin(apply, fence); /* As deep as there are levels. */
             return;
         }
-        attempt_pause(apply, fence,
-                      may_run_agent(state, &step)
-                          ? "no member can run the fence agent"
-                          : lease_explain(fence, &steps, obstacle, apply->scratch));
+        obstacle_record(state, fence, &steps, &step);
+        attempt_pause(apply, fence);
         return;
     }
     fence->state = MU_FENCE_RUNNING;
@@ -655,10 +658,14 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
     if (mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         fence->cause = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CAUSE));
     }
+    fence->cause_resource =
+        mu_state_level(state) >= MU_FEATURE_REASON_CODES
+            ? mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CAUSE_RESOURCE))
+            : mu_old_reason_find_resource(state->arena, fence->cause);
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
                    "fencing (%s) of node \"%s\" requested%s%s", fence->action,
                    about.node, *fence->cause ? ": " : "",
-                   mu_phrase_translate(apply->scratch, fence->cause));
+                   fence->cause);
     attempt_begin(apply, fence);
     if (target && target->is_remote && strcmp(fence->action, "on") != 0) {
         target->remote.is_condemned =
@@ -802,8 +809,7 @@ attempt_pass(struct mu_apply *apply, struct mu_state_fence *fence)
 }
 
 static void
-attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
-             const char *reason)
+attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence, struct mu_failure_reason reason)
 {
     struct mu_state *state = apply->state;
     struct steps steps = steps_make(state, fence, apply->scratch);
@@ -814,7 +820,8 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
 
     cancel->op_id = fence->op_id;
     if (fence->step >= steps.count) {
-        attempt_pause(apply, fence, reason);
+        mu_reason_set_failure(state, fence, reason);
+        attempt_pause(apply, fence);
         return;
     }
     if (steps.items[fence->step].is_lease) {
@@ -826,9 +833,8 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
     }
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
                    "fencing of node \"%s\" with device \"%s\" failed: %s",
-                   about.node, fence->device,
-                   mu_phrase_translate(apply->scratch, reason));
-    fence->reason = mu_state_text(state, reason);
+                   about.node, fence->device, mu_reason_describe(apply->scratch, reason));
+    mu_reason_set_failure(state, fence, reason);
     fence->tries++;
     if (fence->tries <
         tries_max(state, &steps.items[fence->step], apply->scratch)) {
@@ -836,7 +842,7 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence,
         return;
     }
     if (!level_skip(fence, &steps)) {
-        attempt_pause(apply, fence, reason);
+        attempt_pause(apply, fence);
         return;
     }
     attempt_begin(apply, fence);
@@ -893,7 +899,9 @@ mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body)
         }
         end_date(apply, body);
     } else if (role.is_step) {
-        attempt_fail(apply, fence, *reason ? reason : "the guard gave no reason");
+        attempt_fail(apply, fence,
+                     (struct mu_failure_reason){
+                         .code = *reason ? MU_FAILURE_TEXT : MU_FAILURE_GUARD, .text = reason});
     } else {
         mu_fence_lease_withdraw(apply->state, fence);
     }
@@ -902,7 +910,19 @@ mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body)
 bool
 mu_fence_is_lease_result(const struct mu_state *state, const struct mu_body_result *body)
 {
-    return mu_state_level(state) >= MU_FEATURE_RULES_0_3 && (body->attempt & MU_FENCE_LEASE_ATTEMPT);
+    return mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
+           (body->attempt & MU_FENCE_LEASE_ATTEMPT);
+}
+
+static struct mu_failure_reason
+result_classify(const struct mu_op_result *result)
+{
+    if (result->end == MU_OP_END_TIMEOUT) {
+        return (struct mu_failure_reason){MU_FAILURE_TIMEOUT, result->exec_ms, result->reason};
+    }
+    return result->reason && *result->reason
+               ? (struct mu_failure_reason){.text = result->reason}
+               : (struct mu_failure_reason){.code = MU_FAILURE_EXIT_CODE, .number = result->rc};
 }
 
 void
@@ -927,11 +947,7 @@ mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body)
         end_date(apply, body);
         return;
     }
-    attempt_fail(apply, fence,
-                 body->result.reason && *body->result.reason ? body->result.reason
-                 : body->result.end == MU_OP_END_TIMEOUT
-                     ? "no answer in time"
-                     : mu_text_make(apply->scratch, "exit code %d", body->result.rc));
+    attempt_fail(apply, fence, result_classify(&body->result));
 }
 
 void
@@ -1105,7 +1121,8 @@ mu_fence_tick(struct mu_apply *apply)
         if (fence->state == MU_FENCE_PAUSING) {
             attempt_begin(apply, fence);
         } else if (fence->state == MU_FENCE_RUNNING) {
-            attempt_fail(apply, fence, "its executor sent no result");
+            attempt_fail(apply, fence,
+                         (struct mu_failure_reason){.code = MU_FAILURE_NO_FENCE_RESULT});
         }
     }
 }

@@ -21,6 +21,8 @@
 
 /* The meta attribute of a fence action that carries the cause. */
 #define MU_FENCE_CAUSE "cause"
+/* The meta attribute with the instance whose failure is that cause. */
+#define MU_FENCE_CAUSE_RESOURCE "cause-resource"
 
 /* Starts to fence node 'target_id' and returns the operation's id; joins a
  * fencing that is pending already. 'action_index' of the plan waits for it. */

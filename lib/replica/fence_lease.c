@@ -129,17 +129,17 @@ mu_fence_lease_expiry_ms(const struct mu_state *state, uint32_t target_id, struc
            (policy.least_ms < 0 ? 2 * reported_ms : policy.least_ms);
 }
 
-const char *
+bool
 mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
-                             struct mu_arena *arena)
+                             struct mu_failure_reason *ret_obstacle)
 {
     const struct mu_lease_status status = status_of(state, target_id);
 
-    /* Frozen: see base/phrase.h. */
-    return status.state == MU_LEASE_UNARMED
-               ? mu_text_make(arena, "the node is not armed for self-fencing%s%s",
-                              *status.problem ? ": " : "", status.problem)
-               : NULL;
+    if (status.state != MU_LEASE_UNARMED) {
+        return false;
+    }
+    *ret_obstacle = (struct mu_failure_reason){.code = MU_FAILURE_UNARMED, .text = status.problem};
+    return true;
 }
 
 bool

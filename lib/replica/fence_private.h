@@ -43,9 +43,9 @@ int64_t mu_fence_lease_delay_ms(const struct mu_state *state, const struct mu_st
 int64_t mu_fence_lease_expiry_ms(const struct mu_state *state, uint32_t target_id,
                                  struct mu_arena *arena);
 
-/* Returns why 'target_id' cannot be fenced by lease if it has reported so; otherwise null. */
-const char *mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
-                                         struct mu_arena *arena);
+/* Returns true, with the reason, if the target has reported that it cannot be fenced by lease. */
+bool mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
+                                  struct mu_failure_reason *ret_obstacle);
 
 /* Tells whether 'target_id' has reported that it is armed. */
 bool mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id);

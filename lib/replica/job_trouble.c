@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "model/names.h"
@@ -256,7 +255,7 @@ add_cause(struct mu_text_buffer *text, const struct mu_job_end *end, const char 
         mu_text_buffer_add(text, " %" PRId32, end->rc);
     }
     mu_text_buffer_add(text, " on %s%s%s", node ? node : "?", *end->text ? ": " : "",
-                       mu_phrase_translate(text->arena, end->text));
+                       end->text);
 }
 
 struct mu_job_failure

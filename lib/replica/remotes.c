@@ -127,7 +127,8 @@ bool
 mu_remotes_is_connection(const struct mu_state *state, const struct mu_agent_spec *agent)
 {
     return agent->type && strcmp(agent->type, "remote") == 0 && agent->provider &&
-           strcmp(agent->provider, "pacemaker") == 0 && mu_state_level(state) >= MU_FEATURE_RULES_0_3;
+           strcmp(agent->provider, "pacemaker") == 0 &&
+           mu_state_level(state) >= MU_FEATURE_RULES_0_3;
 }
 
 /* A task runs only once its grant is in the job table, but a lost executor might have seen

@@ -571,6 +571,6 @@ mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
     row->op.interval_ms = 0;
     row->rc = 0;
     row->status = MU_OP_STATUS_DONE;
-    row->exit_reason = "";
+    mu_reason_set_exit(state, row, MU_FAILURE_TEXT, "");
     return true;
 }

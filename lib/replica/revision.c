@@ -5,9 +5,10 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "model/names.h"
+#include "replica/feature.h"
+#include "replica/old_reason.h"
 #include "replica/state.h"
 #include "wire/delta.h"
 
@@ -115,7 +116,9 @@ mu_revision_after(struct mu_arena *arena, const struct mu_state *state,
     newest.index++;
     newest.config_epoch++;
     newest.author.program = "musterd";
-    newest.author.message = "the configuration that stays in force";
+    newest.author.message = mu_state_level(state) >= MU_FEATURE_REASON_CODES
+                                ? "keep the current configuration"
+                                : MU_OLD_REASON_KEPT;
     return mu_revision_add(arena, &log, &newest,
                            mu_delta_make(arena, proposal->xml, proposal->kept));
 }
@@ -421,7 +424,8 @@ const char *
 mu_revision_message(struct mu_arena *arena,
                     const struct mu_revision_author *author)
 {
-    return mu_revision_is_by_cluster(author)
-               ? mu_phrase_translate(arena, author->message)
+    /* Earlier releases recorded no writer. */
+    return mu_revision_is_by_cluster(author) && author->writer == MU_WRITER_UNKNOWN
+               ? mu_old_reason_reword_revision(arena, author->message)
                : author->message;
 }

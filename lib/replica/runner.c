@@ -9,6 +9,7 @@
 #include "replica/drained_role.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
+#include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
 
@@ -745,6 +746,11 @@ void
 mu_runner_tick(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
+    const struct mu_failure_reason reason = {.code = MU_FAILURE_NO_RESULT};
+    /* Frozen: the failure of a remote node's connection is stored as text. */
+    const char *text = mu_state_level(state) >= MU_FEATURE_REASON_CODES
+                           ? "the node sent no result"
+                           : mu_old_reason_format(apply->scratch, reason);
     uint32_t i = 0;
 
     while (i < state->pending_ops_count) {
@@ -754,7 +760,8 @@ mu_runner_tick(struct mu_apply *apply)
                                       .result.rc = 1,
                                       .result.exec_ms = flight->timeout_ms,
                                       .result.wall_ms = state->wall_ms,
-                                      .result.reason = "its node sent no result",
+                                      .result.reason = text,
+                                      .reason_code = reason.code,
                                       .params_digest = ""};
         const struct mu_state_node *node =
             mu_state_find_node(state, flight->node_id);

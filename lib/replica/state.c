@@ -459,6 +459,7 @@ mu_state_put_history(struct mu_state *state, const struct mu_state_history *key)
     row->agent.class_name = key->agent.class_name ? key->agent.class_name : "";
     row->agent.provider = key->agent.provider ? key->agent.provider : "";
     row->agent.type = key->agent.type ? key->agent.type : "";
+    row->reason_code = MU_FAILURE_TEXT;
     row->exit_reason = row->params_digest = "";
     row->migrate_source = row->migrate_target = "";
     row->parts = mu_state_no_parts();
@@ -662,7 +663,8 @@ mu_state_add_fence(struct mu_state *state, uint64_t op_id)
     }
     MU_ROWS_ROOM(state->arena, state->fences, kept, state->fences_capacity);
     state->fences[kept] = (struct mu_state_fence){
-        .op_id = op_id, .action = "", .device = "", .reason = "", .cause = ""};
+        .op_id = op_id, .action = "", .device = "", .reason = "", .cause = "",
+        .cause_resource = ""};
     state->fences_count = kept + 1;
     return &state->fences[kept];
 }

@@ -24,6 +24,7 @@
 #include "model/config_part.h"
 #include "model/op.h"
 #include "model/snapshot.h"
+#include "replica/reason.h"
 #include "replica/revision.h"
 #include "sched/plan.h"
 
@@ -135,11 +136,12 @@ struct mu_state_history {
     enum mu_op_status status;
     int64_t changed_ms;     /* Wall clock of the result's newest change. */
     int64_t exec_ms;
-    const char *exit_reason;   /* Empty when none. */
+    const char *exit_reason;   /* For display; empty when none. Set by replica/reason.h. */
     const char *params_digest; /* 32 hex digits, or empty. */
     const char *migrate_source; /* Empty except for migrations. */
     const char *migrate_target;
     struct mu_state_parts parts; /* LAST only. */
+    enum mu_failure_code reason_code;
     bool was_promoted; /* Or may have been, before this. LAST only. */
 };
 
@@ -209,8 +211,11 @@ struct mu_state_fence {
     int64_t delay_ms;      /* To wait before the first try. */
     int64_t asked_wall_ms;
     int64_t ended_wall_ms; /* 0 while pending. */
-    const char *reason;    /* Of the newest failure; empty when none. */
+    struct mu_failure_reason failure;  /* The newest. */
+    struct mu_failure_reason obstacle; /* Why the lease step could not be tried after it. */
+    const char *reason;    /* Both, for display; empty when none. Set by replica/reason.h. */
     const char *cause;     /* Why the node is fenced; empty when unknown. */
+    const char *cause_resource; /* The instance whose failure is the cause, or empty. */
     uint32_t action_index; /* Of the current plan, or MU_PLAN_NONE. */
     uint32_t lease_attempt; /* Counts the requests to a guard that have ended. */
     int64_t lease_due_ms;   /* Cluster time of the next such request; 0: it stands.

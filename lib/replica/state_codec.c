@@ -10,6 +10,7 @@
 #include "base/panic.h"
 #include "base/rows.h"
 #include "replica/body.h"
+#include "replica/old_reason.h"
 #include "replica/state.h"
 #include "wire/archive.h"
 
@@ -54,7 +55,7 @@ visit_node(struct mu_archive *archive, struct mu_state_node *node)
 }
 
 static void
-visit_history(struct mu_archive *archive, struct mu_state_history *row)
+visit_history_as(struct mu_archive *archive, struct mu_state_history *row, bool has_codes)
 {
     int32_t status = row->status;
 
@@ -82,13 +83,25 @@ visit_history(struct mu_archive *archive, struct mu_state_history *row)
     }
     mu_archive_i64(archive, &row->changed_ms);
     mu_archive_i64(archive, &row->exec_ms);
-    mu_archive_text(archive, &row->exit_reason);
+    (has_codes ? mu_reason_visit_exit : mu_old_reason_visit_exit)(archive, row);
     mu_archive_text(archive, &row->params_digest);
     mu_archive_text(archive, &row->migrate_source);
     mu_archive_text(archive, &row->migrate_target);
     if (archive->reader) {
         row->parts = mu_state_no_parts();
     }
+}
+
+static void
+visit_history(struct mu_archive *archive, struct mu_state_history *row)
+{
+    visit_history_as(archive, row, true);
+}
+
+static void
+visit_old_history(struct mu_archive *archive, struct mu_state_history *row)
+{
+    visit_history_as(archive, row, false);
 }
 
 /* Each node gets its part of 'rows'. False if the rows are not sorted by node. */
@@ -117,7 +130,7 @@ histories_split(struct mu_state *state, struct mu_state_history *rows, uint32_t 
 
 /* The histories of all nodes are encoded as one list. */
 static void
-visit_histories(struct mu_archive *archive, struct mu_state *state)
+visit_histories(struct mu_archive *archive, struct mu_state *state, bool has_codes)
 {
     struct mu_state_history_cursor cursor = {0};
     struct mu_state_history *rows = NULL;
@@ -126,7 +139,8 @@ visit_histories(struct mu_archive *archive, struct mu_state *state)
     uint32_t ignored;
 
     if (archive->reader) {
-        MU_ARCHIVE_ROWS(archive, rows, count, ignored, visit_history);
+        MU_ARCHIVE_ROWS(archive, rows, count, ignored,
+                        (has_codes ? visit_history : visit_old_history));
         (void)ignored; /* A node's rows are copied when they grow. */
         if (!histories_split(state, rows, count)) {
             archive->reader->has_failed = true;
@@ -138,7 +152,7 @@ visit_histories(struct mu_archive *archive, struct mu_state *state)
     }
     mu_archive_count(archive, &count);
     while ((row = mu_state_next_history(state, &cursor))) {
-        visit_history(archive, row);
+        visit_history_as(archive, row, has_codes);
     }
 }
 
@@ -179,7 +193,7 @@ visit_flight(struct mu_archive *archive, struct mu_pending_op *flight)
 }
 
 static void
-visit_fence(struct mu_archive *archive, struct mu_state_fence *fence)
+visit_fence_as(struct mu_archive *archive, struct mu_state_fence *fence, bool has_codes)
 {
     mu_archive_u64(archive, &fence->op_id);
     mu_archive_u32(archive, &fence->target_id);
@@ -197,10 +211,31 @@ visit_fence(struct mu_archive *archive, struct mu_state_fence *fence)
     mu_archive_i64(archive, &fence->delay_ms);
     mu_archive_i64(archive, &fence->asked_wall_ms);
     mu_archive_i64(archive, &fence->ended_wall_ms);
-    mu_archive_text(archive, &fence->reason);
+    (has_codes ? mu_reason_visit_fence : mu_old_reason_visit_fence)(archive, fence);
     mu_archive_u32(archive, &fence->action_index);
     if (archive->reader) {
         fence->cause = "";
+    }
+}
+
+static void
+visit_fence(struct mu_archive *archive, struct mu_state_fence *fence)
+{
+    visit_fence_as(archive, fence, true);
+}
+
+static void
+visit_old_fence(struct mu_archive *archive, struct mu_state_fence *fence)
+{
+    visit_fence_as(archive, fence, false);
+}
+
+static void
+visit_fence_cause(struct mu_archive *archive, struct mu_state_fence *fence, bool has_codes)
+{
+    mu_archive_text(archive, &fence->cause);
+    if (archive->reader && !has_codes) {
+        fence->cause_resource = mu_old_reason_find_resource(archive->arena, fence->cause);
     }
 }
 
@@ -512,6 +547,7 @@ visit_writers(struct mu_archive *archive, struct mu_state *state)
 static void
 visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
 {
+    bool has_codes;
     uint32_t ignored;
 
     visit_scalars(archive, state);
@@ -521,11 +557,13 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
                visit_member);
     MU_ARCHIVE_ROWS(archive, state->nodes, state->nodes_count, state->nodes_capacity,
                     visit_node);
-    visit_histories(archive, state);
+    has_codes =
+        is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_REASON_CODES);
+    visit_histories(archive, state, has_codes);
     MU_ARCHIVE_ROWS(archive, state->pending_ops, state->pending_ops_count,
                state->pending_ops_capacity, visit_flight);
     MU_ARCHIVE_ROWS(archive, state->fences, state->fences_count, state->fences_capacity,
-                    visit_fence);
+                    (has_codes ? visit_fence : visit_old_fence));
     visit_tickets(archive, state);
     visit_locks(archive, state);
     MU_ARCHIVE_ROWS(archive, state->moves, state->moves_count, ignored,
@@ -545,7 +583,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     }
     if (is_own || mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         for (uint32_t i = 0; i < state->fences_count; i++) {
-            mu_archive_text(archive, &state->fences[i].cause);
+            visit_fence_cause(archive, &state->fences[i], has_codes);
         }
         mu_archive_bool(archive, &state->is_forced);
         mu_archive_span(archive, &state->proposal.kept);

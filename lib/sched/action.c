@@ -189,7 +189,6 @@ runnable_update(struct mu_sched *sched, struct mu_sched_action *action)
         mu_action_clear(action, runnable);
         if (resource->is_managed && action->verb == MU_VERB_STOP &&
             !node->is_unclean) {
-            /* Frozen: the cause is stored in the replicated state. */
             mu_node_state_set_unclean(sched, action->node,
                                       mu_text_make(sched->arena,
                                                    "%s cannot be stopped there",

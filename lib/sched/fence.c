@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/phrase.h"
 #include "base/text.h"
 #include "model/device.h"
 #include "sched/action.h"
@@ -66,7 +65,7 @@ fence_get(struct mu_sched *sched, uint32_t node)
     }
     if (sched->annotator && found->unclean_cause) {
         mu_explain_cause(sched, found->fence,
-                         mu_phrase_translate(sched->arena, found->unclean_cause));
+                         found->unclean_cause);
     }
     return found->fence;
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/phrase.h"
 #include "base/text.h"
 #include "model/names.h"
 #include "sched/action.h"
@@ -1133,8 +1132,7 @@ answer_apply(struct mu_history *history, enum mu_answer answer)
         node->is_standby_on_fail = true;
         node->standby_cause = mu_text_make(
             sched->arena, "%s failed there: %s", resource->id,
-            mu_phrase_translate(sched->arena,
-                                mu_names_failure(sched->arena, history->last_failure)));
+            mu_names_failure(sched->arena, history->last_failure));
         break;
     case MU_ANSWER_BLOCK:
         history_block(resource);
@@ -1203,10 +1201,9 @@ stranded_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     } else if (node->connection && !node->connection->is_failed && !node->is_live) {
         node->is_unseen = true; /* It is not fenced if its connection can be restored. */
     }
-    /* Frozen: the cause is stored in the replicated state. */
     mu_node_state_set_unclean(
         sched, node->index,
-        mu_text_make(sched->arena, "%s is thought to be active there", resource->id));
+        mu_text_make(sched->arena, "%s might be active on the node", resource->id));
 }
 
 /* Draws the conclusions once all operations were replayed. */

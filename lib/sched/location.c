@@ -785,7 +785,6 @@ loss_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
         ban(sched, resource, demand);
         for (size_t i = 0; i < resource->running_on.count; i++) {
-            /* Frozen: the cause is stored in the replicated state. */
             mu_node_state_set_unclean(
                 sched, resource->running_on.items[i],
                 mu_text_make(sched->arena,

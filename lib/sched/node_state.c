@@ -7,16 +7,14 @@
 #include "model/lease.h"
 #include "model/update_mark.h"
 
-/* Frozen: causes are stored in the replicated state: to reword one requires a feature level. */
 static const char *const CAUSES[] = {
     [MU_UNCLEAN_UNSEEN] = "it has not joined since the cluster started",
     [MU_UNCLEAN_LOST] = "it is no longer part of the cluster",
-    [MU_UNCLEAN_NO_DAEMON] = "its daemon is no longer there",
+    [MU_UNCLEAN_NO_DAEMON] = "its musterd is no longer running",
     [MU_UNCLEAN_REQUESTED] = "fencing was requested",
     [MU_UNCLEAN_NO_QUORUM] = "its partition does not have quorum",
     [MU_UNCLEAN_UNREACHABLE] = "its connection cannot be restored",
 };
-static const char FAILED[] = " failed there: "; /* Between an instance and its failure. */
 
 /* A guest is fenced by recovering its container. */
 static void
@@ -84,20 +82,11 @@ mu_node_state_set_failed(struct mu_sched *sched, uint32_t node, const char *inst
 {
     struct mu_sched_node *marked =
         mark_unclean(&sched->nodes[node], MU_UNCLEAN_FAILURE,
-                     mu_text_make(sched->arena, "%s%s%s", instance, FAILED, failure));
+                     mu_text_make(sched->arena, "%s failed there: %s", instance, failure));
 
     if (marked) {
         marked->unclean_resource = instance;
     }
-}
-
-bool
-mu_node_state_is_failure_of(const char *cause, const char *instance)
-{
-    size_t length = strlen(instance);
-
-    return strncmp(cause, instance, length) == 0 &&
-           strncmp(cause + length, FAILED, strlen(FAILED)) == 0;
 }
 
 /* Binary search in the sorted attributes of a status. */
@@ -300,7 +289,7 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
         set_unclean_by(sched, node->index, MU_UNCLEAN_NO_DAEMON);
     } else if (status->join == MU_JOIN_NONE) {
         mu_node_state_set_unclean(sched, node->index,
-                                  "it is not known how far it has joined");
+                                  "its join state is unknown");
     } else if (status->join != MU_JOIN_MEMBER) {
         if (status->join == MU_JOIN_PENDING &&
             is_pending_too_long(sched, node)) {
@@ -333,7 +322,7 @@ online_without_fencing(struct mu_sched *sched, struct mu_sched_node *node)
     }
     if (node->is_expected_up) {
         mu_node_state_set_unclean(sched, node->index,
-                                  "its daemon is unexpectedly down");
+                                  "its musterd stopped unexpectedly");
     }
     return false;
 }

@@ -36,10 +36,6 @@ bool mu_node_state_is_to_end(struct mu_sched *sched, uint32_t node);
 void mu_node_state_set_failed(struct mu_sched *sched, uint32_t node, const char *instance,
                               const char *failure);
 
-/* Tells whether mu_node_state_set_failed() made 'cause' for 'instance'. The record of a
- * past fencing has only this text. */
-bool mu_node_state_is_failure_of(const char *cause, const char *instance);
-
 /* Reads only whether 'node' is in standby or maintenance. */
 void mu_node_state_read_modes(struct mu_sched *sched, struct mu_sched_node *node);
 

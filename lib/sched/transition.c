@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/transition.h"
 
-#include "base/phrase.h"
 #include "base/text.h"
 #include "model/names.h"
 #include "sched/action.h"
@@ -175,7 +174,7 @@ start_on(struct mu_sched *sched, struct mu_sched_resource *resource,
 static const char *
 failure_text(struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
-    return mu_phrase_translate(sched->arena, mu_names_failure(sched->arena, resource->failed_op));
+    return mu_names_failure(sched->arena, resource->failed_op);
 }
 
 static const char *

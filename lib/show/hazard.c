@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/field.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/names.h"
 #include "replica/fence.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
@@ -39,7 +39,8 @@ device_lack(const struct mu_state *state, const char *device, struct mu_arena *a
                                               .slot = MU_SLOT_FAILURE});
 
         if (failure) {
-            const char *reason = mu_phrase_translate(arena, failure->exit_reason);
+            const char *reason = mu_names_exit_reason(
+                arena, failure->status == MU_OP_STATUS_TIMEOUT, failure->exit_reason);
 
             return mu_show_clean(mu_arena_strdup(
                 arena, mu_text_make(arena, "fence device %s has failed%s%s", device,

@@ -15,7 +15,6 @@
 
 #include "base/field.h"
 #include "base/map.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "replica/fence_lease.h"
@@ -472,7 +471,6 @@ fence_describe(const struct mu_state_fence *fence, const char *target, bool is_f
                    is_confirmed ? fence->device : progress, has_failed ? ": " : "",
                    has_failed ? fence->reason : "", has_cause ? "; cause: " : "",
                    has_cause ? fence->cause : "");
-    mu_phrase_translate_in(text, size);
 }
 
 /* A node that receives the cluster state has not seen what ended before, and would give it the
@@ -606,10 +604,7 @@ compare_config(struct pass *pass)
                    "configuration %" PRId64 ".%" PRId64 " by %s%s%s",
                    state->admin_epoch, state->config_epoch, newest->author.user,
                    *newest->author.message ? MU_NOTES_MESSAGE_SEPARATOR : "",
-                   newest->author.message);
-    if (mu_revision_is_by_cluster(&newest->author)) {
-        mu_phrase_translate_in(text, sizeof(text));
-    }
+                   mu_revision_message(pass->arena, &newest->author));
     pass->history->trigger = link_make(NULL, "r%" PRId64 ".%" PRId64,
                                        state->admin_epoch, state->config_epoch);
     note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION},
@@ -722,7 +717,6 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         : one->rc == 7                      ? "not running"
                                             : "failed",
         one->exec_ms, *exit_reason ? ": " : "", exit_reason);
-    mu_phrase_translate_in(text, sizeof(text));
     if (!is_good) {
         history->trigger = link;
         mu_timeline_begin(history->timeline, link.id, node, one->op.resource,

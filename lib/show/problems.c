@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
@@ -58,7 +57,7 @@ add(struct report *report, const struct mu_diagnostic *problem)
     report->is_degraded = report->is_degraded || problem->severity != MU_SEVERITY_NOTICE;
     report->has_error = report->has_error || problem->severity == MU_SEVERITY_ERROR;
     *copy = *problem;
-    copy->message = clean(report, mu_phrase_translate(report->arena, problem->message));
+    copy->message = clean(report, problem->message);
     copy->detail = clean(report, problem->detail);
     copy->remedies.advice = clean(report, problem->remedies.advice);
 }

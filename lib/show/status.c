@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
-#include "base/phrase.h"
 #include "show/show.h"
 
 #include <stdlib.h>
@@ -540,22 +539,21 @@ mu_show_fencing(const struct mu_sight *sight,
         (void)json_array_append_new(
             fencing,
             json_pack(
-                "{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?, s:b, s:s?}",
+                "{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?, s:s?, s:b, s:s?}",
                 "target", mu_show_node(sight->state, one->target_id), "action",
                 one->action, "state", words[one->state], "device",
                 *one->device ? one->device : NULL, "by",
                 mu_show_node(sight->state, one->executor_id), "asked",
                 mu_show_time(one->asked_wall_ms), "ended",
                 mu_show_time(one->ended_wall_ms), "attempt", (int)one->attempt,
+                "cause_resource", or_null(one->cause_resource),
                 "cause",
                 *one->cause
-                    ? mu_show_clean(mu_arena_strdup(
-                          scratch, mu_phrase_translate(scratch, one->cause)))
+                    ? mu_show_clean(mu_arena_strdup(scratch, one->cause))
                     : NULL,
                 "reason",
                 *one->reason && one->state <= MU_FENCE_PAUSING
-                    ? mu_show_clean(mu_arena_strdup(
-                          scratch, mu_phrase_translate(scratch, one->reason)))
+                    ? mu_show_clean(mu_arena_strdup(scratch, one->reason))
                     : NULL,
                 "by_lease", mu_show_is_by_lease(sight->state, one), "waiting_for",
                 is_awaited ? mu_self_fencing_describe_wait(

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/field.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "show/show.h"
 
@@ -164,7 +163,6 @@ mu_timeline_fence(struct mu_timeline *timeline, const char *target,
             char cause[CAUSE_SIZE];
 
             (void)mu_text_format(cause, sizeof(cause), "%s", fence->cause);
-            mu_phrase_translate_in(cause, sizeof(cause));
             (void)json_object_set_new(one, "fence_cause",
                                       json_string(mu_show_clean(cause)));
         }

@@ -62,7 +62,7 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
     case MU_AGENT_SYSTEMD:
     case MU_AGENT_SERVICE:
     case MU_AGENT_OTHER:
-        mu_errbuf_set(err, "an agent of this class is no program");
+        mu_errbuf_set(err, "agents of this class are not executable files");
         return -ENOTSUP;
     }
     if (rc < 0) {

@@ -73,7 +73,7 @@ mu_agent_secret_get(const struct mu_agent_context *context,
         return 0;
     }
     if (strchr(pair->name, '/')) {
-        mu_errbuf_set(err, "\"%s\" cannot be the name of a secret", pair->name);
+        mu_errbuf_set(err, "\"%s\" is not a valid secret name", pair->name);
         return -EINVAL;
     }
     value = secret_read(context, pair->name, &path);
@@ -92,7 +92,7 @@ mu_agent_secret_get(const struct mu_agent_context *context,
     if (!sum || strncmp(sum, digest, strlen(digest)) != 0) {
         mu_errbuf_set(err,
                       "the secret %s is damaged on this node: %s.sign does not "
-                      "fit it; set it again with cibsecret",
+                      "match it; set it again with cibsecret",
                       pair->name, path);
         return -EINVAL;
     }

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/phrase.h"
 #include "base/text.h"
 #include "model/device.h"
 #include "model/hook.h"
+#include "model/names.h"
 #include "model/override.h"
 #include "model/pace.h"
 #include "model/params.h"
@@ -298,7 +298,7 @@ judge_moves(const struct mu_finding_view *view, struct mu_diagnostics *findings)
 
 /* Returns the exit reason of a recorded failure of 'id', which may be empty; or null. */
 static const char *
-failure_of(const struct mu_status *status, const char *id)
+failure_of(struct mu_arena *arena, const struct mu_status *status, const char *id)
 {
     for (uint32_t n = 0; n < status->nodes_count; n++) {
         for (uint32_t r = 0; r < status->nodes[n].resources_count; r++) {
@@ -307,7 +307,8 @@ failure_of(const struct mu_status *status, const char *id)
             for (uint32_t i = 0; strcmp(one->id, id) == 0 && i < one->ops_count; i++) {
                 /* A probe that finds the device running is also kept as a failure. */
                 if (one->ops[i].is_failure && one->ops[i].rc != 0) {
-                    return one->ops[i].exit_reason ? one->ops[i].exit_reason : "";
+                    return mu_names_exit_reason(arena, one->ops[i].status == MU_OP_STATUS_TIMEOUT,
+                                                one->ops[i].exit_reason);
                 }
             }
         }
@@ -321,7 +322,7 @@ add_stopped_device(const struct mu_finding_view *view, uint32_t device, bool has
 {
     struct mu_arena *arena = findings->arena;
     const char *id = view->snapshot->config->resources[device].id;
-    const char *reason = mu_phrase_translate(arena, failure_of(view->snapshot->status, id));
+    const char *reason = failure_of(arena, view->snapshot->status, id);
 
     if (!mu_device_is_enabled(view->snapshot->config, device)) {
         mu_finding_add(findings, MU_SEVERITY_ERROR, id, NULL,

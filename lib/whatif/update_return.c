@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "model/failcount.h"
+#include "model/names.h"
 #include "model/params.h"
 #include "sched/sched.h"
 #include "whatif/update_failback.h"
@@ -59,9 +60,11 @@ operation_failure(const struct mu_update_replicas *now, uint32_t index,
     }
     for (uint32_t i = 0; i < row->ops_count; i++) {
         const struct mu_status_op *op = &row->ops[i];
+        const char *text =
+            mu_names_exit_reason(now->arena, op->status == MU_OP_STATUS_TIMEOUT, op->exit_reason);
 
-        if (strcmp(op->key.name, name) == 0 && op->exit_reason && op->exit_reason[0] != '\0') {
-            reason = mu_text_make(now->arena, " (%s)", op->exit_reason);
+        if (strcmp(op->key.name, name) == 0 && *text) {
+            reason = mu_text_make(now->arena, " (%s)", text);
         }
     }
     return mu_text_make(now->arena,

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/phrase.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "base/value.h"
@@ -45,7 +44,7 @@ operation_build(const struct mu_doc_element *op,
 static const char *
 result_text(struct mu_arena *arena, const struct mu_doc_element *op)
 {
-    const char *reason = mu_phrase_translate(arena, mu_doc_get(op, "exit-reason"));
+    const char *reason = mu_doc_get(op, "exit-reason");
     int64_t rc = mu_value_number(mu_doc_get(op, "rc-code"), -1);
     bool has_reason = reason && *reason;
 

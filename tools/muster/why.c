@@ -8,12 +8,10 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/phrase.h"
 #include "explain/why.h"
 #include "explain/why_bundle.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
-#include "sched/node_state.h"
 #include "tools/common/client.h"
 #include "tools/common/field.h"
 #include "tools/common/line_fold.h"
@@ -473,14 +471,6 @@ pending_cause(struct answer *answer, const char *node)
     return NULL;
 }
 
-static bool
-is_caused_by(const json_t *fencing, const char *id)
-{
-    const char *cause = mu_field_text(fencing, "cause");
-
-    return id && cause && mu_node_state_is_failure_of(cause, id);
-}
-
 /* Writes the fencings of 'node' and those that the instance 'id' caused, either
  * of which may be null, and returns them as a new array. */
 static json_t *
@@ -498,7 +488,8 @@ write_fencings(struct answer *answer, const char *node, const char *id)
         const char *action = mu_field_text(one, "action");
 
         if (!target || !action || strcmp(action, "on") == 0 ||
-            !((node && strcmp(target, node) == 0) || is_caused_by(one, id))) {
+            !((node && strcmp(target, node) == 0) ||
+              (id && mu_field_is(one, "cause_resource", id)))) {
             continue;
         }
         mu_text_buffer_add(&answer->text,
@@ -542,8 +533,7 @@ answer_node(struct answer *answer, uint32_t node)
 {
     const char *name = node_name(answer, node);
     const char *state = mu_why_node(&answer->why, node);
-    const char *cause =
-        mu_phrase_translate(answer->why.arena, answer->plan->nodes_before[node].unclean_cause);
+    const char *cause = answer->plan->nodes_before[node].unclean_cause;
     json_t *fencings;
     size_t count;
 
