@@ -166,11 +166,29 @@ others_count(const struct mu_core *core, bool are_members_counted)
     return count;
 }
 
-/* A minority is also forced in order to repair its fencing, while the others might still run. */
+/* Tells whether the members grant each other's leases, whichever voter breaks a tie. */
+static bool
+has_lease_majority(const struct mu_core *core)
+{
+    const struct mu_site *site = core->arming.site;
+    int64_t lead = 0;
+
+    for (uint32_t i = 0; site && i < site->nodes_count; i++) {
+        int64_t votes = site->nodes[i].votes;
+
+        lead += mu_state_find_member(&core->state, site->nodes[i].id) ? votes : -votes;
+    }
+    return !site || lead > 0;
+}
+
+/* A minority is also forced in order to repair its fencing, while the others might still run.
+ * Half of the nodes with a quorum device need a forced start only for their leases. */
 static bool
 is_forced(const struct mu_core *core)
 {
-    return (core->state.is_forced || core->force.is_unblocked) && others_count(core, false) == 0;
+    return (core->state.is_forced || core->force.is_unblocked ||
+            (core->force.is_applied && !has_lease_majority(core))) &&
+           others_count(core, false) == 0;
 }
 
 static bool

@@ -573,6 +573,6 @@ mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply)
         outcome_settle(core, &apply->outcomes.items[i]);
     }
     if (apply->has_forced_start) {
-        mu_force_unblock(core);
+        mu_force_note_applied(core);
     }
 }

@@ -147,13 +147,21 @@ unconfirmed_find(struct mu_core *core, const char *names)
     return NULL;
 }
 
-void
-mu_force_unblock(struct mu_core *core)
+/* Makes the local Corosync quorate. With a quorum device each node must do that itself. */
+static void
+quorum_unblock(struct mu_core *core)
 {
     if (!core->membership.is_quorate) {
         core->force.is_unblocked = true;
         (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
     }
+}
+
+void
+mu_force_note_applied(struct mu_core *core)
+{
+    core->force.is_applied = true;
+    quorum_unblock(core);
 }
 
 void
@@ -168,7 +176,7 @@ mu_force_start(struct mu_core *core, const struct mu_request *event)
             mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
         return;
     }
-    mu_force_unblock(core);
+    quorum_unblock(core);
     force_enqueue(core, *event, absent_list(core))->obstacle =
         "cannot force a start: Corosync did not grant quorum; see the log of "
         "musterd and "
@@ -260,4 +268,5 @@ void
 mu_force_end(struct mu_core *core)
 {
     core->force.is_unblocked = false;
+    core->force.is_applied = false;
 }

@@ -27,6 +27,7 @@ struct mu_core_force {
     uint32_t confirmed_ids[MU_MEMBERS_COUNT_MAX]; /* Confirmed off while we wait. */
     uint32_t confirmed_count;
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
+    bool is_applied;   /* The members have applied a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
 };
 
@@ -42,8 +43,8 @@ void mu_force_consider(struct mu_core *core);
 bool mu_force_is_pending(const struct mu_core *core);
 /* The ring has other nodes: what was confirmed does not count any more. */
 void mu_force_cancel(struct mu_core *core);
-/* Makes the local Corosync quorate. With a quorum device each node must do that itself. */
-void mu_force_unblock(struct mu_core *core);
+/* The members have applied a user's forced start. */
+void mu_force_note_applied(struct mu_core *core);
 /* Quorum no longer rests on a forced start. */
 void mu_force_end(struct mu_core *core);
 

@@ -185,7 +185,11 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
     if (status->state == MU_LEASE_LAPSED) {
         hazard.message = mu_text_make(arena, "the node has no lease and cannot start resources%s%s",
                                       *status->problem ? ": " : "", status->problem);
-        hazard.remedies.advice = "the node can start resources again as soon as it has a lease";
+        hazard.remedies.advice =
+            mu_leases_is_granted(leases, node)
+                ? "the node can start resources again as soon as it has a lease"
+                : "bring the voters back; if the missing nodes are powered off and stay off, run: "
+                  "muster cluster force-start";
     } else if (fault && !leases->nodes[node].is_bound && mu_leases_is_alone(leases, node)) {
         hazard.severity = MU_SEVERITY_NOTICE;
         hazard.message = "not armed, because no other node is online to take over";
