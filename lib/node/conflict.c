@@ -70,6 +70,7 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
         core->force.conflict = (struct mu_core_conflict){
             .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
             .message = message_make(arena, newest),
+            .index = newest->index,
             .request = mu_outbox_next_request(core)};
         mu_core_trace(
             core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
@@ -108,6 +109,7 @@ mu_conflict_consider(struct mu_core *core)
     if (state->is_complete && !state->proposal.is_present &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
+        config.kept_index = mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE ? conflict->index : 0;
         (void)mu_outbox_send(
             core, MU_MSG_CONFIG, MU_LANE_CONFIG,
             mu_body_encode(&core->scratch, mu_body_config, &config));

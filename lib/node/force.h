@@ -17,6 +17,7 @@
 struct mu_core_conflict {
     struct mu_span xml;    /* Empty: there is none. */
     const char *message;   /* For the revision that keeps it. */
+    uint64_t index;        /* Of its revision on this disk. */
     uint64_t request;      /* Number of the proposal of that revision. */
     bool is_saved;         /* A copy is in a file. */
     struct mu_instant due; /* Not proposed before this time. */

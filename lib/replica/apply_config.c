@@ -184,6 +184,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     int r;
 
     if ((body->is_kept && mu_state_level(state) < MU_FEATURE_RULES_0_3) ||
+        (body->kept_index != 0 && mu_state_level(state) < MU_FEATURE_STRAY_REMOTE) ||
         (body->source != MU_SOURCE_EXTERNAL && mu_state_level(state) < MU_FEATURE_WRITERS)) {
         return; /* A member that joined meanwhile cannot read it. It is sent again. */
     }
@@ -227,6 +228,9 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     }
     mu_apply_writers_propose(apply, body->source, doc);
     mu_doc_free(doc);
+    if (body->kept_index != 0) {
+        mu_apply_remote_conflict(apply, kept, body->kept_index);
+    }
     state->is_config_waiting = false;
     mu_apply_ask_members(state, false);
 }

@@ -89,4 +89,8 @@ void mu_apply_remote_stopped(struct mu_apply *apply, const char *resource);
 /* Records the report of a connected node about its watchdog, and its terms. */
 void mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t watchdog_ms);
 
+/* A node has rejoined with the conflicting configuration 'xml', its revision 'index'. A remote
+ * node that this cluster has never known becomes unclean: it might run any resource. */
+void mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t index);
+
 #endif /* MU_REPLICA_APPLY_LINK_H */

@@ -8,6 +8,7 @@
 #include "model/names.h"
 #include "model/remote_lease.h"
 #include "replica/apply_link.h"
+#include "replica/earlier.h"
 #include "replica/fence.h"
 #include "replica/guest_record.h"
 #include "replica/removed.h"
@@ -279,10 +280,11 @@ enum suspects {
 };
 
 static bool
-is_disabled(const struct mu_state *state, const struct mu_config_node *entry)
+is_disabled(const struct mu_state *state, const struct mu_config *config,
+            const struct mu_config_node *entry)
 {
     const struct mu_params_context context = {
-        .config = state->config, .resource = entry->connection, .now_ms = state->wall_ms};
+        .config = config, .resource = entry->connection, .now_ms = state->wall_ms};
     const char *text = mu_params_meta(&context, "target-role", NULL);
     enum mu_role role;
 
@@ -315,7 +317,7 @@ rows_sync(struct mu_apply *apply, enum suspects suspects)
             mu_apply_touch(apply);
             node = mu_state_add_remote(state, entry->name, entry->remote_kind);
             if (suspects == SUSPECTS_ALL ||
-                (suspects == SUSPECTS_ENABLED && !is_disabled(state, entry))) {
+                (suspects == SUSPECTS_ENABLED && !is_disabled(state, config, entry))) {
                 doubt(state, node);
             }
         }
@@ -368,6 +370,44 @@ mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
         if (state->nodes[i].executor_id == 0) {
             mu_apply_remote_doubt_lease(apply, &state->nodes[i]);
         }
+    }
+}
+
+static bool
+is_stray(const struct mu_state *state, const struct mu_config *config, const char *name)
+{
+    const struct mu_config_node *entry = mu_config_find_node(config, name);
+
+    return entry && entry->connection != MU_CONFIG_NONE &&
+           entry->remote_kind == MU_REMOTE_KIND_REMOTE && !is_disabled(state, config, entry) &&
+           !mu_state_find_node(state, mu_state_remote_id(name)) &&
+           !mu_state_find_node_by_name(state, name);
+}
+
+void
+mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t index)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config =
+        state->config ? mu_earlier_parse(apply->scratch, xml) : NULL;
+    struct mu_removed all = mu_removed_list(apply->scratch, config, false);
+    struct mu_removed strays = {all.items, 0};
+
+    for (uint32_t i = 0; i < all.count; i++) {
+        if (is_stray(state, config, all.items[i].resource) &&
+            state->nodes_count + strays.count < MU_NODES_COUNT_MAX) {
+            strays.items[strays.count++] = all.items[i];
+        }
+    }
+    mu_removed_adopt(state, &strays, index);
+    for (uint32_t i = 0; i < strays.count; i++) {
+        struct mu_state_node *node =
+            mu_state_add_remote(state, strays.items[i].resource, MU_REMOTE_KIND_REMOTE);
+
+        doubt(state, node);
+        mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN,
+                            "only a conflicting configuration has its connection");
+        state->kept_serial++; /* The members store the list anew. */
     }
 }
 

@@ -178,7 +178,7 @@ mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body)
 void
 mu_body_config(struct mu_archive *archive, struct mu_body_config *body)
 {
-    const bool has_source = body->source != MU_SOURCE_EXTERNAL;
+    const bool has_source = body->source != MU_SOURCE_EXTERNAL || body->kept_index != 0;
 
     mu_archive_u64(archive, &body->request);
     mu_archive_text(archive, &body->base_revision);
@@ -201,6 +201,9 @@ mu_body_config(struct mu_archive *archive, struct mu_body_config *body)
                 (enum mu_change_source)mu_archive_enum(archive, body->source, MU_SOURCE_CLUSTER);
         } else {
             body->is_difference = !body->is_kept;
+        }
+        if (mu_archive_more(archive, body->kept_index != 0)) {
+            mu_archive_u64(archive, &body->kept_index);
         }
     }
 }

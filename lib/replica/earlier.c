@@ -5,24 +5,33 @@
 #include "doc/doc.h"
 
 const struct mu_config *
-mu_earlier_read(struct mu_arena *arena, const struct mu_state *state,
-                const struct mu_revision *revision, size_t *budget)
+mu_earlier_parse(struct mu_arena *arena, struct mu_span xml)
 {
-    const struct mu_config *config;
+    const struct mu_config *config = NULL;
     struct mu_errbuf err = {.text = ""};
     struct mu_doc *doc;
-    struct mu_span xml;
     int r;
 
-    if (!mu_revision_has_content(state, revision) ||
-        mu_revision_content(state, revision, arena, &xml) < 0 ||
-        xml.size > *budget || mu_doc_parse(xml, &doc, &err) < 0) {
+    if (mu_doc_parse(xml, &doc, &err) < 0) {
         return NULL;
     }
-    *budget -= xml.size;
     r = mu_config_read(arena, doc, MU_CONFIG_LENIENT, &config, &err);
     mu_doc_free(doc);
     return r < 0 ? NULL : config;
+}
+
+const struct mu_config *
+mu_earlier_read(struct mu_arena *arena, const struct mu_state *state,
+                const struct mu_revision *revision, size_t *budget)
+{
+    struct mu_span xml;
+
+    if (!mu_revision_has_content(state, revision) ||
+        mu_revision_content(state, revision, arena, &xml) < 0 || xml.size > *budget) {
+        return NULL;
+    }
+    *budget -= xml.size;
+    return mu_earlier_parse(arena, xml);
 }
 
 /* "0.12 (root)" */

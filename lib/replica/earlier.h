@@ -15,6 +15,9 @@
 /* So many bytes of configurations are worth to be read for one answer. */
 enum { MU_EARLIER_SIZE_MAX = 4 << 20 };
 
+/* Reads 'xml' on 'arena'. Null if it is damaged. */
+const struct mu_config *mu_earlier_parse(struct mu_arena *arena, struct mu_span xml);
+
 /* Reads the configuration of 'revision' on 'arena', and takes its size off
  * '*budget'. Null when it is not kept, damaged, or larger than that. */
 const struct mu_config *mu_earlier_read(struct mu_arena *arena,

@@ -22,6 +22,8 @@ enum {
     MU_FEATURE_EXTEND = 9,
     /* A forced start uses the newest configuration that any node could not store. */
     MU_FEATURE_FALLBACK = 9,
+    /* A remote node that only a conflicting configuration names is unclean. */
+    MU_FEATURE_STRAY_REMOTE = 9,
     /* All nodes record displaced promoted roles, and demoted instances that must stop. */
     MU_FEATURE_DRAINED_ROLE = 9,
     /* The reasons of failures are codes with arguments; see replica/reason.h. */

@@ -405,6 +405,54 @@ mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
     }
 }
 
+/* A revision that is older than the log might be an ancestor, whose primitives were removed on
+ * purpose. An earlier conflict counts as known, so that a second node with it changes nothing. */
+static void
+known_drop(const struct mu_state *state, struct mu_removed *foreign, uint64_t index)
+{
+    size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
+    bool is_covered = false;
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, SCRATCH_SIZE_MAX);
+    for (uint32_t i = state->revisions.count; i-- > 0 && foreign->count > 0;) {
+        const struct mu_revision *revision = &state->revisions.items[i];
+        const struct mu_config *config = mu_earlier_read(&arena, state, revision, &budget);
+
+        if (!config) {
+            break;
+        }
+        is_covered = revision->index <= index;
+        for (uint32_t k = foreign->count; k-- > 0;) {
+            if (mu_config_find_resource(config, foreign->items[k].resource) != MU_CONFIG_NONE) {
+                foreign->items[k] = foreign->items[--foreign->count];
+            }
+        }
+        mu_arena_reset(&arena);
+    }
+    mu_arena_done(&arena);
+    foreign->count = is_covered ? foreign->count : 0;
+}
+
+void
+mu_removed_adopt(struct mu_state *state, struct mu_removed *foreign, uint64_t index)
+{
+    struct mu_removed list = {NULL, state->removed_count};
+
+    known_drop(state, foreign, index);
+    list.items = mu_arena_new(state->arena, struct mu_state_removed,
+                              (size_t)list.count + foreign->count + 1);
+    for (uint32_t i = 0; i < list.count; i++) {
+        list.items[i] = state->removed[i];
+    }
+    for (uint32_t i = 0; i < foreign->count; i++) {
+        if (!has(&list, foreign->items[i].resource)) {
+            list.items[list.count++] = foreign->items[i];
+        }
+    }
+    put(state, &list);
+}
+
 static size_t
 row_size(const struct mu_state_removed *row)
 {

@@ -33,6 +33,10 @@ struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config
 void mu_removed_remember(struct mu_state *state,
                          const struct mu_removed *former);
 
+/* 'foreign' are primitives of revision 'index' of another history. Reduces them to those that the
+ * log proves were never configured here, and adds these to the list of 'state'. */
+void mu_removed_adopt(struct mu_state *state, struct mu_removed *foreign, uint64_t index);
+
 /* Returns on 'arena' those of the list of 'state' that are not stopped yet, as
  * many as fit into about 'size_max' bytes. */
 struct mu_removed mu_removed_left(struct mu_arena *arena,

@@ -263,6 +263,9 @@ mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *n
         problem.severity = MU_SEVERITY_ERROR;
         problem.message = node->remote.is_condemned
                               ? "unclean: the node must be fenced"
+                          : !mu_remotes_find_config(sight->state, node)
+                              ? "unclean: the node has no connection resource, and might still be "
+                                "running resources"
                               : "unclean: the node is unreachable, and its resources might still be "
                                 "running";
         problem.detail = describe_unclean_next(sight, node, is_paused, fencing, arena);
