@@ -546,6 +546,8 @@ stop_apply(struct mu_apply *apply, struct mu_state_node *node)
     link_end(apply, node);
     node->is_unheard = !mu_remotes_is_decisive(state) && !mu_remotes_is_empty(state, node);
     loss_settle(apply, node, was_leaving ? "it has shut down" : "its connection was stopped");
+    node->remote.has_shut_down = was_leaving && node->state == MU_NODE_STATE_DOWN &&
+                                 mu_state_level(state) >= MU_FEATURE_REMOTE_SHUTDOWN;
     node->remote.retry_ms = was_leaving ? state->time_ms + 2 * RETRY_SOON_MS : 0;
     if (node->state == MU_NODE_STATE_LOST_GRACE && mu_safety_is_left_alone(state, node)) {
         node->grace_until_ms = INT64_MAX;

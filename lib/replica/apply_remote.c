@@ -234,7 +234,7 @@ doubt(struct mu_state *state, struct mu_state_node *node)
     container_note(state, node);
     node->state = MU_NODE_STATE_UNKNOWN;
     node->since_ms = state->wall_ms;
-    node->was_fenced = false;
+    node->was_fenced = node->remote.has_shut_down = false;
     node->has_run = true;
     node->remote.is_unprobed = true;
     node->remote.failed_ms = state->time_ms;
@@ -480,6 +480,7 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
     for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
+        node->remote.has_shut_down &= mu_state_level(state) >= MU_FEATURE_REMOTE_SHUTDOWN;
         if (node->executor_id != 0 && (has_missed || view->was_away)) {
             mu_apply_link_lose(apply, node,
                                &(struct mu_link_loss){.cause = MU_LINK_CAUSE_EXECUTOR,

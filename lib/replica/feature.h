@@ -24,6 +24,8 @@ enum {
     MU_FEATURE_FALLBACK = 9,
     /* A remote node that only a conflicting configuration names is unclean. */
     MU_FEATURE_STRAY_REMOTE = 9,
+    /* The state records that a remote node has shut down cleanly. */
+    MU_FEATURE_REMOTE_SHUTDOWN = 9,
     /* All nodes record displaced promoted roles, and demoted instances that must stop. */
     MU_FEATURE_DRAINED_ROLE = 9,
     /* The reasons of failures are codes with arguments; see replica/reason.h. */

@@ -70,6 +70,7 @@ struct mu_state_remote {
     int64_t retry_ms;          /* Cluster time before which it is not tried again, or 0. */
     bool is_unprobed;          /* Its history was discarded, and probes are outstanding. */
     bool is_released;          /* A user has exempted it from the fencing pause. */
+    bool has_shut_down;        /* Its last link ended with a clean shutdown. */
     bool is_condemned;         /* It is fenced although it was reachable. */
     uint64_t kept_serial;      /* 'kept_serial' of the state when it was last connected anew. */
     int64_t lease_ms;          /* The lease that its executor is to grant; 0: disarm it. */

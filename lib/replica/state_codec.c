@@ -535,6 +535,20 @@ visit_remotes(struct mu_archive *archive, struct mu_state *state)
 }
 
 static void
+visit_shutdowns(struct mu_archive *archive, struct mu_state *state, bool is_own)
+{
+    if (!is_own &&
+        (state->members_count == 0 || mu_state_level(state) < MU_FEATURE_REMOTE_SHUTDOWN)) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].is_remote) {
+            mu_archive_bool(archive, &state->nodes[i].remote.has_shut_down);
+        }
+    }
+}
+
+static void
 visit_writers(struct mu_archive *archive, struct mu_state *state)
 {
     mu_revision_visit_table(archive, &state->writers);
@@ -598,6 +612,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_WRITERS)) {
         visit_writers(archive, state);
     }
+    visit_shutdowns(archive, state, is_own);
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }

@@ -70,10 +70,12 @@ mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *
     case MU_NODE_STATE_DOWN:
         break;
     }
-    return !entry                     ? "it has no connection resource"
-           : is_disabled(sight, entry) ? "its connection is disabled"
-           : failure_of(node)          ? "cannot connect"
-                                       : "not connected";
+    return !entry                       ? "it has no connection resource"
+           : is_disabled(sight, entry)  ? "its connection is disabled"
+           : node->was_fenced           ? "fenced or confirmed off"
+           : node->remote.has_shut_down ? "shut down cleanly"
+           : failure_of(node)           ? "cannot connect"
+                                        : "not connected";
 }
 
 static json_t *
@@ -290,7 +292,9 @@ mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *n
         if (is_down_on_purpose(sight, node)) {
             return problem;
         }
-        problem.message = node->was_fenced ? "offline: fenced or confirmed off" : "offline";
+        problem.message = node->was_fenced             ? "offline: fenced or confirmed off"
+                          : node->remote.has_shut_down ? "offline: shut down cleanly"
+                                                       : "offline";
         problem.detail = failure_of(node) || node->was_fenced
                              ? "the cluster keeps trying to connect"
                              : mu_text_make(arena, "if this persists, run: muster why %s",
