@@ -181,6 +181,43 @@ class ThreeNodes(SelfFencing):
         self.assertTrue(self.lab.events("power-asked", self.since))
 
 
+class ForcedStart(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--watchdog")
+
+    def test_majority_that_boots_apart_is_never_healthy(self):
+        lab = self.lab
+        self.define("web")
+        lab.wait_armed()
+        for node in lab.nodes:
+            lab.cut(node)
+        lab.boot("node3")
+        lab.wait(lambda: lab.cluster("node3").get("waiting_for"), "node3 waits")
+        self.assertIn("a second time",
+                      self.tool("cluster", "force-start", "--yes", node="node3").stderr)
+        lab.isolate("node3")
+        lab.boot("node1")
+        lab.boot("node2")
+        lab.wait(lambda: self.copies() == 2, "both sides run the service")
+        self.assertNotIn("healthy", self.healths())
+        lab.rejoin("node3")
+        lab.wait_online()
+        lab.wait_armed()
+        lab.wait(lambda: self.copies() == 1, "one copy is left")
+        self.settle()
+        self.assertEqual(self.healths(), {"degraded"})
+        self.good("resource", "cleanup")
+        lab.wait(lambda: self.healths() == {"healthy"}, "the warning is cleared")
+
+    def copies(self):
+        return sum(bool(self.lab.files(node, "/run/resource-agents/Dummy-web.state"))
+                   for node in self.lab.nodes)
+
+    def healths(self):
+        return {self.lab.muster_status(node)["health"] for node in self.lab.nodes}
+
+
 class MixedLinks(LabTest):
     @classmethod
     def make_lab(cls):

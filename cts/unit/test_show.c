@@ -1022,7 +1022,7 @@ END_TEST
 
 START_TEST(a_split_brain_does_not_say_how_the_node_was_fenced)
 {
-    const struct mu_core_splits splits = {.items = {{2, sight.wall_ms}}, .count = 1};
+    const struct mu_core_splits splits = {.items = {{2, sight.wall_ms, false}}, .count = 1};
 
     sight.splits = &splits;
     ck_assert_ptr_nonnull(strstr(problem_field("split brain", "text"), "was assumed to be off"));

@@ -572,6 +572,9 @@ mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply)
     for (size_t i = 0; i < apply->outcomes.count; i++) {
         outcome_settle(core, &apply->outcomes.items[i]);
     }
+    if (apply->has_full_cleanup) {
+        mu_view_clear_splits(core);
+    }
     if (apply->has_forced_start) {
         mu_force_note_applied(core);
     }

@@ -73,6 +73,7 @@ struct mu_core_splits {
     struct mu_core_split {
         uint32_t node_id;
         int64_t wall_ms; /* When it was last found. */
+        bool needs_review; /* One side was forced, and no user has cleared the report. */
     } items[MU_MEMBERS_COUNT_MAX];
     uint32_t count;
 };

@@ -146,4 +146,7 @@ bool mu_gather_is_overtaken(const struct mu_core *core);
 /* Whether the configuration may be changed with this node's disk. */
 bool mu_gather_may_count(const struct mu_core *core, const struct mu_core_hello *hello);
 
+/* A user has acknowledged every split brain. */
+void mu_view_clear_splits(struct mu_core *core);
+
 #endif /* MU_NODE_MEMBERSHIP_H */

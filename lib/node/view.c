@@ -328,7 +328,7 @@ view_remind(struct mu_core *core)
 }
 
 static void
-split_record(struct mu_core *core, uint32_t node_id)
+split_record(struct mu_core *core, uint32_t node_id, bool was_forced)
 {
     struct mu_core_splits *splits = &core->membership.splits;
     uint32_t at = 0;
@@ -337,8 +337,18 @@ split_record(struct mu_core *core, uint32_t node_id)
         at++;
     }
     if (at < MU_MEMBERS_COUNT_MAX) {
-        splits->items[at] = (struct mu_core_split){node_id, core->wall_ms};
+        splits->items[at] = (struct mu_core_split){
+            node_id, core->wall_ms, was_forced || splits->items[at].needs_review};
         splits->count += at == splits->count;
+        core->is_changed = true;
+    }
+}
+
+void
+mu_view_clear_splits(struct mu_core *core)
+{
+    for (uint32_t i = 0; i < core->membership.splits.count; i++) {
+        core->membership.splits.items[i].needs_review = false;
         core->is_changed = true;
     }
 }
@@ -357,7 +367,9 @@ split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello 
                       "two nodes at once; see muster-recovery(7)",
                       node->name)
             ->kind = MU_LOG_SPLIT_BRAIN;
-        split_record(core, node_id);
+        split_record(core, node_id,
+                     mu_state_epoch_generation(hello->state_epoch) !=
+                         mu_state_epoch_generation(core->state.epoch));
     }
 }
 

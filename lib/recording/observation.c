@@ -67,8 +67,10 @@ mu_observation_of_daemon(const struct mu_sight *sight)
         const struct mu_core_split *split = &sight->splits->items[i];
 
         (void)json_array_append_new(splits,
-                                    json_pack("{s:I, s:I}", "node_id", (json_int_t)split->node_id,
-                                              "wall_ms", (json_int_t)split->wall_ms));
+                                    json_pack("{s:I, s:I, s:b}", "node_id",
+                                              (json_int_t)split->node_id, "wall_ms",
+                                              (json_int_t)split->wall_ms, "needs_review",
+                                              split->needs_review));
     }
     return json_pack("{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o}", "lease_expired",
                      sight->is_deaf, "trouble", text_json(sight->trouble), "outdated_id",
@@ -103,6 +105,7 @@ mu_observation_digest_daemon(const struct mu_sight *sight)
         const struct mu_core_split *split = &sight->splits->items[i];
 
         digest = mu_digest_join(digest, (struct mu_digest){split->node_id, (uint64_t)split->wall_ms});
+        digest = mu_digest_keyed(digest, &split->needs_review, sizeof(split->needs_review));
     }
     return digest;
 }
@@ -165,7 +168,8 @@ read_splits(const json_t *json, struct mu_arena *arena)
         const json_t *split = json_array_get(json, splits->count);
 
         splits->items[splits->count++] = (struct mu_core_split){
-            (uint32_t)get_number(split, "node_id"), get_number(split, "wall_ms")};
+            (uint32_t)get_number(split, "node_id"), get_number(split, "wall_ms"),
+            json_is_true(json_object_get(split, "needs_review"))};
     }
     return splits;
 }

@@ -68,6 +68,7 @@ struct mu_apply {
     uint64_t sender_incarnation;
     MU_VEC(struct mu_outcome) outcomes;
     bool has_forced_start;       /* A user's force-start was applied. */
+    bool has_full_cleanup;       /* A cleanup of all resources on all nodes was applied. */
 };
 
 /* Applies one agreed message other than VIEW and SNAPSHOT; the position moves

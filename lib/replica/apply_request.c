@@ -361,6 +361,7 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     if (is_changed) {
         mu_apply_touch(apply);
     }
+    apply->has_full_cleanup = !*resource && !*body->node;
     return cleanup_answer(state, body->node, is_changed, err);
 }
 

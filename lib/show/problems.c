@@ -147,7 +147,7 @@ add_unsupported(struct report *report)
                       "muster-setup(7)"});
 }
 
-/* A notice, because no command could clear a warning. */
+/* Without a forced start it is a notice: an empty node of two also outlives its fencing. */
 static void
 add_splits(struct report *report)
 {
@@ -156,10 +156,11 @@ add_splits(struct report *report)
     for (uint32_t i = 0; sight->splits && i < sight->splits->count; i++) {
         const struct mu_core_split *split = &sight->splits->items[i];
 
-        if (sight->wall_ms - split->wall_ms < SPLIT_SHOWN_MS) {
+        if (split->needs_review || sight->wall_ms - split->wall_ms < SPLIT_SHOWN_MS) {
             add(report,
                 &(struct mu_diagnostic){
-                    .severity = MU_SEVERITY_NOTICE,
+                    .severity = split->needs_review ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE,
+                    .remedies.command = split->needs_review ? "muster resource cleanup" : NULL,
                     .code = MU_CODE_SPLIT_BRAIN,
                     .object = "split brain",
                     .node = mu_show_node(sight->state, split->node_id),

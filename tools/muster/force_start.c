@@ -11,6 +11,11 @@
 #include "tools/common/status_fold.h"
 #include "tools/muster/commands.h"
 
+/* The one exception to "nothing runs twice" that a correct confirmation does not rule out. */
+static const char majority_risk[] =
+    "if a majority of the nodes boots and cannot reach this node, it can start the resources a "
+    "second time; boot the missing nodes one at a time, and check that each has joined";
+
 static bool
 is_in_ring(const json_t *members, const json_t *node)
 {
@@ -101,7 +106,7 @@ confirm(struct mu_tool *tool, const char *effect)
 
 /* Only the daemon can report which nodes it has confirmed. */
 static int
-request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes, bool disarms)
+request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
 {
     json_t *request =
         json_pack("{s:s, s:s}", "request", "force-start", "value", missing);
@@ -118,11 +123,6 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes,
                          *missing ? "" : "; no node was missing");
     }
     json_decref(result);
-    if (disarms) {
-        mu_tool_warn(tool, "self-fencing does not cover this node until the others have rejoined, "
-                           "but they assume that it does; boot them one at a time, and check that "
-                           "each has joined, or they might start resources that run here");
-    }
     if (takes_device_votes) {
         mu_tool_warn(
             tool,
@@ -183,7 +183,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         *missing ? " as powered off" : "",
         disarms ? "; self-fencing is suspended until the other nodes rejoin" : "");
     if (*missing) {
-        effect = mu_text_make(&tool->arena, "%s; %s", effect, risk);
+        effect = mu_text_make(&tool->arena, "%s; %s; %s", effect, risk, majority_risk);
     }
     if (tool->is_dry_run) {
         if (!mu_tool_answer(tool, json_pack("{s:s}", "text", effect))) {
@@ -195,5 +195,8 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     if (!code && *missing && has_remotes) {
         mu_tool_warn(tool, "%s", risk); /* --yes skips the question that has it. */
     }
-    return code ? code : request_send(tool, missing, takes_device_votes, disarms);
+    if (!code && *missing) {
+        mu_tool_warn(tool, "%s", majority_risk);
+    }
+    return code ? code : request_send(tool, missing, takes_device_votes);
 }
