@@ -181,6 +181,42 @@ class ThreeNodes(SelfFencing):
         self.assertTrue(self.lab.events("power-asked", self.since))
 
 
+class TwoRooms(SelfFencing):
+    """node1 and node3 are in one room, node2 and node4 in the other."""
+
+    arguments = (4, "--witness", "--quorum-device")
+
+    def lose(self, *room):
+        for node in room:
+            self.lab.cut(node)
+
+    def test_either_room_takes_over(self):
+        self.wait_status("node1", "tolerates 2 node failures")
+        self.assertNotIn("two rooms", " ".join(self.tool("check").stdout.split()))
+        self.lose("node1", "node3")
+        self.wait_running("a", "node2")
+        self.restore()
+        self.lose("node2", "node4")
+        self.wait_running("b", "node1")
+        self.assert_resets()
+
+    def test_without_a_witness_the_other_room_needs_a_forced_start(self):
+        self.good("configure", "property", "self-fencing-witness=none")
+        self.wait_status("node1", "tolerates 1 node failure")
+        self.assertIn("add a witness", " ".join(self.tool("check").stdout.split()))
+        self.lab.cut("witness")
+        self.restore()
+        self.lose("node1", "node3")
+        self.lab.wait(lambda: self.lab.resets(self.since), "node2 has no lease")
+        self.lab.wait(lambda: self.lab.online("node2") == ["node2", "node4"]
+                      and self.lab.cluster("node2").get("quorate"), "node2 is back")
+        self.wait_status("node4", "muster cluster force-start")
+        self.good("cluster", "force-start", "--yes", node="node4")
+        self.wait_running("a", "node2")
+        self.restore()
+        self.assert_resets("node2")
+
+
 class ForcedStart(LabTest):
     @classmethod
     def make_lab(cls):

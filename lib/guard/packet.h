@@ -11,7 +11,7 @@
 #include "guard/disk_io.h"
 #include "guard/terms.h"
 
-/* Fewer than half of the nodes are ever fenced at once; and a reply fits into one frame. */
+/* At most half of the nodes are ever fenced at once; and a reply fits into one frame. */
 enum { MU_GUARD_ENTRIES_MAX = MU_MEMBERS_COUNT_MAX / 2 };
 
 enum mu_guard_packet_type {

@@ -107,6 +107,12 @@ mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int
 }
 
 bool
+mu_lease_has_arbiter(const struct mu_lease_policy *policy)
+{
+    return policy->witness || policy->disk_device != MU_CONFIG_NONE;
+}
+
+bool
 mu_lease_is_property(const char *name)
 {
     return mu_names_is_among(name, "self-fencing self-fencing-outage self-fencing-witness");

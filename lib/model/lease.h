@@ -45,6 +45,9 @@ struct mu_lease_policy {
 struct mu_lease_policy mu_lease_read_policy(struct mu_arena *arena,
                                             const struct mu_config *config, int64_t now_ms);
 
+/* Tells whether a witness or a disk grants leases beside the nodes. */
+bool mu_lease_has_arbiter(const struct mu_lease_policy *policy);
+
 /* Tells whether 'name' is one of the self-fencing properties. Release 0.2 takes any value for
  * these, and so must the reader of the configuration. */
 bool mu_lease_is_property(const char *name);

@@ -451,8 +451,11 @@ mu_finding_judge_config(const struct mu_finding_view *view,
     mu_diagnostic_classify(findings, MU_CODE_FENCING);
     if (view->leases) {
         mu_finding_lease_check_reports(view->leases, findings);
-        mu_diagnostic_classify(findings, MU_CODE_SELF_FENCING);
     }
+    if (view->leases && view->quorum) {
+        mu_finding_lease_check_rooms(view->leases, view->quorum->device != NULL, findings);
+    }
+    mu_diagnostic_classify(findings, MU_CODE_SELF_FENCING);
     judge_race(view, findings);
     mu_diagnostic_classify(findings, MU_CODE_FENCING);
     judge_shifts(view, findings);

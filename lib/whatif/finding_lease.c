@@ -6,6 +6,7 @@
 #include "base/seconds.h"
 #include "base/text.h"
 #include "whatif/fenceable.h"
+#include "whatif/rooms.h"
 
 static void
 node_check(const struct mu_leases *leases, uint32_t node, struct mu_diagnostics *findings)
@@ -73,6 +74,27 @@ mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_diagnos
             (leases->is_assumed ? !has_third_voter : leases->nodes[i].is_member)) {
             node_check(leases, i, findings);
         }
+    }
+}
+
+/* A disk alone does not suggest two rooms: it is also the usual fence device of one. */
+void
+mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quorum_device,
+                             struct mu_diagnostics *findings)
+{
+    const struct mu_lease_policy *policy = &leases->policy;
+    uint32_t count = leases->terms->voters_count - (policy->witness != NULL);
+    const char *missing = mu_rooms_list_missing(findings->arena, policy, has_quorum_device);
+
+    if (missing && mu_rooms_is_even(count) && (has_quorum_device || policy->witness)) {
+        mu_finding_add(findings, MU_SEVERITY_WARNING, "self-fencing",
+                       mu_text_make(findings->arena, "add %s; see TWO ROOMS in muster-setup(7)",
+                                    missing),
+                       "if %u of the %u nodes fail together, such as one of two rooms, the others "
+                       "can lose %s",
+                       count / 2, count,
+                       has_quorum_device ? "their leases and reset: a quorum device grants no lease"
+                                         : "quorum: a witness has no vote in Corosync");
     }
 }
 

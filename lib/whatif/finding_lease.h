@@ -31,4 +31,8 @@ struct mu_finding_site {
 void mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
                                  struct mu_diagnostics *findings);
 
+/* Reports a third site that votes only on quorum or only on leases. */
+void mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quorum_device,
+                                  struct mu_diagnostics *findings);
+
 #endif /* MU_WHATIF_FINDING_LEASE_H */

@@ -18,6 +18,7 @@
 #include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"
+#include "whatif/rooms.h"
 
 enum { ASK_MS = 5000, ARMED_MS = 15000, PAUSE_US = 300000 };
 
@@ -210,6 +211,19 @@ witness_print(const struct cluster *cluster)
 }
 
 static void
+rooms_print(struct mu_tool *tool, const struct cluster *cluster)
+{
+    const char *missing =
+        mu_rooms_list_missing(&tool->arena, &cluster->policy, cluster->conf.has_device);
+
+    if (missing && mu_rooms_is_even(cluster->conf.nodes_count)) {
+        mu_output_format("If the nodes are in two rooms, the loss of one room can stop all "
+                         "resources.\n  missing: %s; see TWO ROOMS in muster-setup(7)\n",
+                         missing);
+    }
+}
+
+static void
 state_print(struct mu_tool *tool)
 {
     int64_t end_ms = mu_clock_now().ms + ARMED_MS;
@@ -226,7 +240,7 @@ state_print(struct mu_tool *tool)
     if (!can_arm) {
         mu_output_format("Self-fencing is on, but no node is armed until there are three voters: "
                          "%s.\n",
-                         cluster.policy.witness || cluster.policy.disk_device != MU_CONFIG_NONE
+                         mu_lease_has_arbiter(&cluster.policy)
                              ? "add a second node"
                              : "three nodes, or two nodes and a witness or an SBD disk (see "
                                "muster-setup(7))");
@@ -241,6 +255,7 @@ state_print(struct mu_tool *tool)
     if (cluster.policy.witness && worst.wait_ms == 0) {
         witness_print(&cluster);
     }
+    rooms_print(tool, &cluster);
 }
 
 static int
@@ -332,6 +347,7 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
         code = choice.is_declined ? properties_set(tool, &choice) : MU_TOOL_OK;
     }
     if (!choice.is_wanted && !cluster.policy.is_on) {
+        rooms_print(tool, &cluster);
         return code;
     }
     code = mu_setup_guard_start(tool);
