@@ -176,6 +176,41 @@ class DeadQuorumDevice(Minority):
                       "the device has its vote again")
 
 
+class RemoteNodes(Minority):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, "--remote", "2", "--no-connect")
+
+    def connect(self, number, node="node1"):
+        self.good("configure", "primitive", f"remote{number}", "ocf:pacemaker:remote",
+                  "params", f"server=10.77.1.{number}", node=node)
+        self.lab.wait_remotes([f"remote{number}"], by=node)
+
+    def test_only_the_remote_node_that_the_forced_node_never_knew_is_fenced(self):
+        lab = self.lab
+        self.good("resource", "param", "power", "delete", "pcmk_host_list")
+        self.connect(2)
+        lab.halt("node2")
+        self.connect(1)
+        self.good("configure", "location", "away", "web", "inf:", "remote1")
+        self.wait_running("remote1")
+        self.boot_alone("node2", "node1")
+        self.good("cluster", "force-start", "--yes", node="node2")
+        lab.wait_remotes(["remote2"], by="node2")
+        self.good("--wait", "resource", "stop", "remote2", node="node2")
+        self.good("--wait", "configure", "delete", "remote2", node="node2")
+        self.wait_running("node2")
+        lab.boot("node1")
+        lab.wait(lambda: not lab.is_on("remote1"), "remote1 is fenced")
+        self.settle("node2")
+        self.assertTrue(lab.is_on("remote2"))
+
+        self.connect(2, "node2")
+        lab.halt("remote2")
+        lab.wait(lambda: lab.nodes_told("node1")["remote2"]["connection_failure"], "an attempt")
+        self.assertEqual(lab.nodes_told("node1")["remote2"]["reason"], "shut down cleanly")
+
+
 class TwoNodes(Minority):
     @classmethod
     def make_lab(cls):
