@@ -5,21 +5,20 @@
 
 #include "base/field.h"
 #include "base/text.h"
+#include "guard/absence.h"
 #include "model/lease.h"
 #include "replica/fence_lease.h"
 
 static const size_t arena_size_max = 16 << 20;
 
 static json_t *
-lines_json(const char *text)
+lines_json(const char *list, struct mu_arena *arena)
 {
+    const struct mu_absences entries = mu_absence_decode(arena, list);
     json_t *lines = json_array();
 
-    while (*(text += strspn(text, "\n"))) {
-        size_t length = strcspn(text, "\n");
-
-        (void)json_array_append_new(lines, json_stringn(text, length));
-        text += length;
+    for (uint32_t i = 0; i < entries.count; i++) {
+        (void)json_array_append_new(lines, json_string(entries.items[i].line));
     }
     return lines;
 }
@@ -49,10 +48,10 @@ lease_json(const struct mu_state *state, const struct mu_lease_status *status,
                      "watchdog", text_json(status->watchdog), "outage_ms",
                      time_json(status->outage_ms), "wait_ms",
                      time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness",
-                     policy.witness, "disks", lines_json(status->disks), "missing",
-                     lines_json(status->missing), "last_test", text_json(status->last_test),
+                     policy.witness, "disks", lines_json(status->disks, arena), "missing",
+                     lines_json(status->missing, arena), "last_test", text_json(status->last_test),
                      "timing", text_json(status->timing), "silent_links",
-                     lines_json(status->silent_links));
+                     lines_json(status->silent_links, arena));
 }
 
 /* Returns why self-fencing is off, or null. */

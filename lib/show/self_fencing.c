@@ -134,12 +134,9 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
     }
     status = &leases->nodes[node].status;
     missing = json_array();
-    for (const char *line = status->missing; *(line += strspn(line, "\n"));) {
-        size_t length = strcspn(line, "\n");
-
+    for (uint32_t i = 0; i < leases->nodes[node].missing.count; i++) {
         (void)json_array_append_new(
-            missing, json_string(mu_show_clean(mu_arena_strndup(arena, line, length))));
-        line += length;
+            missing, json_string(clean(leases->nodes[node].missing.items[i].line, arena)));
     }
     return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
                      mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms),

@@ -1,28 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "whatif/leases.h"
 
-#include <string.h>
-
 #include "base/seconds.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/remote_lease.h"
 
 static const char witness_key[] = "witness";
-
-/* Returns the rest of the line that begins with "KEY: ", or null. */
-static const char *
-missing_find(const char *missing, const char *key)
-{
-    size_t length = strlen(key);
-
-    for (const char *line = missing; *line; line += strcspn(line, "\n"), line += *line == '\n') {
-        if (strncmp(line, key, length) == 0 && strncmp(line + length, ": ", 2) == 0) {
-            return line + length + 2;
-        }
-    }
-    return NULL;
-}
 
 /* Corosync reports no votes for an absent node, so those nodes share what is still expected. */
 static struct mu_votes
@@ -79,6 +63,7 @@ static void
 disks_add(struct mu_leases *leases, struct mu_arena *arena)
 {
     const char *list = "";
+    struct mu_absences disks;
 
     for (uint32_t i = 0; i < leases->policy.disks_count; i++) {
         disk_add(leases, leases->policy.disks[i], arena);
@@ -92,11 +77,9 @@ disks_add(struct mu_leases *leases, struct mu_arena *arena)
         leases->policy.disk_device != MU_CONFIG_NONE) {
         list = "SBD_DEVICE";
     }
-    while (*(list += strspn(list, "\n"))) {
-        size_t length = strcspn(list, "\n");
-
-        disk_add(leases, mu_arena_strndup(arena, list, length), arena);
-        list += length;
+    disks = mu_absence_decode(arena, list);
+    for (uint32_t i = 0; i < disks.count; i++) {
+        disk_add(leases, disks.items[i].name, arena);
     }
 }
 
@@ -134,7 +117,7 @@ arbiters_add(struct mu_leases *leases, struct mu_arena *arena)
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_leases_node *node = &leases->nodes[i];
 
-        is_known |= node->is_member && (node->is_bound || *node->status.missing);
+        is_known |= node->is_member && (node->is_bound || node->missing.count > 0);
     }
     for (uint32_t i = 0; i < leases->arbiters_count; i++) {
         leases->arbiters[i].is_known = is_known;
@@ -157,6 +140,8 @@ node_read(struct mu_arena *arena, const struct mu_snapshot *snapshot, const stru
         return (struct mu_leases_node){.status = mu_lease_read_status(&(struct mu_status_node){0}),
                                        .voter = MU_CONFIG_NONE};
     }
+    result.missing = mu_absence_decode(arena, result.status.missing);
+    result.silent_links = mu_absence_decode(arena, result.status.silent_links);
     result.voter = result.voter < MU_MEMBERS_COUNT_MAX ? result.voter : MU_CONFIG_NONE;
     result.is_covered = result.voter != MU_CONFIG_NONE && mu_lease_covers(arena, &context);
     result.is_voting = node->is_member || node->expected == MU_EXPECTED_DOWN;
@@ -233,8 +218,8 @@ static struct reach
 reach_of(const struct mu_leases *leases, uint32_t node, uint32_t other)
 {
     const struct mu_status *status = leases->snapshot->status;
-    const char *first = leases->nodes[node].status.missing;
-    const char *second = leases->nodes[other].status.missing;
+    const struct mu_absences first = leases->nodes[node].missing;
+    const struct mu_absences second = leases->nodes[other].missing;
     struct reach reach = {.disks_count = 0};
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
@@ -242,15 +227,15 @@ reach_of(const struct mu_leases *leases, uint32_t node, uint32_t other)
 
         if (leases->nodes[i].voter != MU_CONFIG_NONE) {
             reach.voters[leases->nodes[i].voter] = leases->nodes[i].is_voting &&
-                                                   !missing_find(first, name) &&
-                                                   !missing_find(second, name);
+                                                   !mu_absence_find(first, name) &&
+                                                   !mu_absence_find(second, name);
         }
     }
     for (uint32_t i = 0; i < leases->arbiters_count; i++) {
         const struct mu_leases_arbiter *one = &leases->arbiters[i];
 
-        if (i == leases->failed || missing_find(first, one->key) ||
-            missing_find(second, one->key)) {
+        if (i == leases->failed || mu_absence_find(first, one->key) ||
+            mu_absence_find(second, one->key)) {
             continue;
         }
         reach.voters[leases->terms->voters_count - 1] |= one->is_witness;
@@ -377,16 +362,17 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
 
     mu_text_buffer_init(&names, arena);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
-        const struct mu_lease_status *report = &leases->nodes[i].status;
-        const char *cause =
-            missing_find(absence->is_of_link ? report->silent_links : report->missing, key);
+        const struct mu_leases_node *node = &leases->nodes[i];
+        const struct mu_absence *found =
+            mu_absence_find(absence->is_of_link ? node->silent_links : node->missing, key);
 
-        if (!cause || !leases->nodes[i].is_member) {
+        if (!found || !node->is_member) {
             continue;
         }
         mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", status->nodes[i].name);
         if (!absence->cause) {
-            absence->cause = mu_arena_strndup(arena, cause, strcspn(cause, "\n"));
+            absence->cause = found->cause;
+            absence->has_wrong_key = found->has_wrong_key;
         }
     }
     if (names.data) {
@@ -395,15 +381,6 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
                                      absence->cause);
     }
     return names.data != NULL;
-}
-
-/* The words are those of guard/report.c. */
-static bool
-has_wrong_key(const struct mu_leases_absence *absence)
-{
-    static const char words[] = "wrong key";
-
-    return absence->cause && strncmp(absence->cause, words, strlen(words)) == 0;
 }
 
 struct mu_leases_absences
@@ -421,7 +398,7 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
                             "fence disk list"};
 
         if (absence_find(leases, leases->arbiters[i].key, arena, &one)) {
-            if (has_wrong_key(&one)) {
+            if (one.has_wrong_key) {
                 one.remedy = "install the output of \"muster fence witness-key\" on the witness, "
                              "as /etc/muster/witness/CLUSTER.key";
             }
@@ -442,7 +419,7 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
             .is_of_link = true};
 
         if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &one)) {
-            if (has_wrong_key(&one)) {
+            if (one.has_wrong_key) {
                 one.remedy = "copy Corosync's authkey to that node";
             }
             *mu_vec_add(arena, &list) = one;

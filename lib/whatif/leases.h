@@ -10,6 +10,7 @@
  * Invariant: a voter counts only if its node is not lost and no guard concerned misses it. The
  * guard of a node that has left the cluster counts for as long as the others hear it. */
 
+#include "guard/absence.h"
 #include "guard/terms.h"
 #include "model/lease.h"
 #include "model/snapshot.h"
@@ -22,6 +23,8 @@ enum { MU_LEASES_ARBITERS_MAX = 1 + MU_LEASE_DISKS_MAX };
 
 struct mu_leases_node {
     struct mu_lease_status status;
+    struct mu_absences missing;      /* The voters and disks that grant it no lease. */
+    struct mu_absences silent_links; /* The voters that do not answer on one link. */
     uint32_t voter;  /* Index into terms->voters, or MU_CONFIG_NONE. */
     bool is_covered; /* A fencing of the node includes the lease step. */
     bool is_member;  /* The node takes part in the cluster. */
@@ -79,6 +82,7 @@ struct mu_leases_absence {
     const char *cause; /* As the first of those members reports it. */
     const char *text;  /* "grants no lease to n1, n2: CAUSE". */
     const char *remedy;
+    bool has_wrong_key;
     bool is_of_link; /* The voter grants on another link. */
 };
 
