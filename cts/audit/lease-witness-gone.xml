@@ -55,7 +55,7 @@ All resources remain available if
 
 Limits of self-fencing
   witness 192.0.2.9: grants no lease to n1, n2: no answer
-    remedy: check the network, the firewall, and the output of "systemctl status muster-witness" on the witness
+    remedy: check the network, the firewall, the key (muster fence witness-key), and the output of "systemctl status muster-witness" on the witness
 
 2 more scenarios without new findings; use -v to show them
 -->

@@ -39,7 +39,7 @@ class Lease(OnFile):
         self.load("lease-two-nodes")
         self.assertIn("a lease needs a third voter", self.findings()[0][2])
 
-    def test_a_wrong_key_has_its_own_remedy(self):
+    def test_the_remedy_names_the_key_of_the_voter(self):
         for voter, remedy in (("witness", "muster fence witness-key"), ("n2", "authkey")):
             self.load("lease-witness-gone", "witness: no answer", f"{voter}: wrong key")
             self.assertIn(remedy, json.dumps(self.json_of("check")["findings"]))

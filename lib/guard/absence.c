@@ -8,7 +8,6 @@
 struct mu_absences
 mu_absence_decode(struct mu_arena *arena, const char *list)
 {
-    static const char tag[] = MU_ABSENCE_TAG_WRONG_KEY;
     MU_VEC(struct mu_absence) entries = {0};
 
     while (*(list += strspn(list, "\n"))) {
@@ -17,8 +16,7 @@ mu_absence_decode(struct mu_arena *arena, const char *list)
         const char *cause = colon ? colon + 2 : "";
         const char *name = colon ? mu_arena_strndup(arena, line, (size_t)(colon - line)) : line;
 
-        *mu_vec_add(arena, &entries) =
-            (struct mu_absence){line, name, cause, strncmp(cause, tag, strlen(tag)) == 0};
+        *mu_vec_add(arena, &entries) = (struct mu_absence){line, name, cause};
         list += strlen(line);
     }
     return (struct mu_absences){entries.items, (uint32_t)entries.count};

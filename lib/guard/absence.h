@@ -5,24 +5,19 @@
 /* Absence: decodes the lists of voters and disks in a guard's report.
  *
  * Release 0.3 fixes their format, in the control socket and in the "#lease" attributes: one entry
- * per line, "NAME" or "NAME: CAUSE". A cause can start with a tag; the rest is only shown.
+ * per line, "NAME" or "NAME: CAUSE". The cause is only shown.
  *
  * Invariant: no other module takes these lists apart. */
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/arena.h"
-
-/* Part of the format: do not reword it. */
-#define MU_ABSENCE_TAG_WRONG_KEY "wrong key"
 
 /* The strings are never null. */
 struct mu_absence {
     const char *line;  /* The whole entry, for display. */
     const char *name;  /* Of a node; "witness"; or the path of a disk. */
     const char *cause;
-    bool has_wrong_key;
 };
 
 struct mu_absences {

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "guard/absence.h"
 #include "guard/guard_private.h"
 
 const char *
@@ -35,9 +34,8 @@ link_explain(const struct mu_guard *guard, uint32_t voter, int64_t since_ms, str
         return "its muster-guard is starting";
     }
     if (link->wrong_key_ms >= since_ms) {
-        return is_witness ? MU_ABSENCE_TAG_WRONG_KEY
-                   "; install the output of \"muster fence witness-key\" there"
-                          : MU_ABSENCE_TAG_WRONG_KEY "; all nodes need the same Corosync authkey";
+        return is_witness ? "wrong key; install the output of \"muster fence witness-key\" there"
+                          : "wrong key; all nodes need the same Corosync authkey";
     }
     if (link->is_leaving) {
         return "its muster-guard was stopped";

@@ -372,7 +372,6 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
         mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", status->nodes[i].name);
         if (!absence->cause) {
             absence->cause = found->cause;
-            absence->has_wrong_key = found->has_wrong_key;
         }
     }
     if (names.data) {
@@ -392,16 +391,12 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
         struct mu_leases_absence one = {
             .title = leases->arbiters[i].title,
             .remedy = leases->arbiters[i].is_witness
-                          ? "check the network, the firewall, and the output of \"systemctl status "
-                            "muster-witness\" on the witness"
+                          ? "check the network, the firewall, the key (muster fence witness-key), "
+                            "and the output of \"systemctl status muster-witness\" on the witness"
                           : "check the storage paths of these nodes; to read the disk, run: muster "
                             "fence disk list"};
 
         if (absence_find(leases, leases->arbiters[i].key, arena, &one)) {
-            if (one.has_wrong_key) {
-                one.remedy = "install the output of \"muster fence witness-key\" on the witness, "
-                             "as /etc/muster/witness/CLUSTER.key";
-            }
             *mu_vec_add(arena, &list) = one;
         }
     }
@@ -409,8 +404,8 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
         struct mu_leases_absence one = {
             .title = "muster-guard",
             .node = leases->snapshot->status->nodes[i].name,
-            .remedy = "check the firewall and the output of \"systemctl status muster-guard\" on "
-                      "that node"};
+            .remedy = "check the firewall, Corosync's authkey, and the output of \"systemctl "
+                      "status muster-guard\" on that node"};
         struct mu_leases_absence link = {
             .title = one.title,
             .node = one.node,
@@ -419,9 +414,6 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
             .is_of_link = true};
 
         if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &one)) {
-            if (one.has_wrong_key) {
-                one.remedy = "copy Corosync's authkey to that node";
-            }
             *mu_vec_add(arena, &list) = one;
         } else if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &link)) {
             *mu_vec_add(arena, &list) = link;

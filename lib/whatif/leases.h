@@ -82,7 +82,6 @@ struct mu_leases_absence {
     const char *cause; /* As the first of those members reports it. */
     const char *text;  /* "grants no lease to n1, n2: CAUSE". */
     const char *remedy;
-    bool has_wrong_key;
     bool is_of_link; /* The voter grants on another link. */
 };
 
