@@ -15,7 +15,7 @@ complain() {
 }
 
 for layer in base doc wire guard load model sched explain whatif job remote replica alert node show api \
-    update drill recording crm; do
+    procedure drill recording crm; do
     [ -d "lib/$layer" ] || continue
     case $layer in
     base) known='base' ;;
@@ -31,7 +31,7 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
     job) known='base load wire model job' ;;
     remote) known='base load wire model job remote' ;;
     replica) known='base load guard doc wire model sched job replica' ;;
-    update) known='base wire model sched whatif job replica update' ;;
+    procedure) known='base wire model sched whatif job replica procedure' ;;
     drill) known='base model sched explain replica drill' ;;
     alert) known='base guard doc wire model replica alert' ;;
     node) known='base load guard doc wire model sched job remote replica node' ;;

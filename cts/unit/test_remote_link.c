@@ -9,12 +9,12 @@
 #include "load/report.h"
 #include "model/names.h"
 #include "node/core.h"
+#include "procedure/update_step.h"
 #include "remote/link.h"
 #include "remote/work.h"
 #include "replica/body.h"
 #include "replica/remotes.h"
 #include "replica/state.h"
-#include "update/update_step.h"
 
 static struct mu_arena arena;
 static struct mu_core *core;

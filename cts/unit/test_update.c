@@ -9,12 +9,12 @@
 #include "api/authorize.h"
 #include "api/update_request.h"
 #include "base/text.h"
+#include "procedure/update_step.h"
 #include "replica/apply.h"
 #include "replica/feature.h"
 #include "replica/job_scene.h"
 #include "replica/job_trouble.h"
 #include "replica/state_dump.h"
-#include "update/update_step.h"
 
 #define REBOOT ", \"reboot\": [\"reboot\"]"
 

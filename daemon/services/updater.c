@@ -7,9 +7,9 @@
 
 #include "base/panic.h"
 #include "daemon/services/background.h"
+#include "procedure/update_step.h"
 #include "sys/clock.h"
 #include "sys/log.h"
-#include "update/update_step.h"
 
 enum {
     CHANGE_DELAY_MS = 200,

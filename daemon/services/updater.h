@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_SERVICES_UPDATER_H
 #define MU_DAEMON_SERVICES_UPDATER_H
 
-/* Computes the steps of a cluster update (update/update_step.h) in a child, and submits them.
+/* Computes the steps of a cluster update (procedure/update_step.h) in a child, and submits them.
  *
  * Invariant: only the coordinator submits a step. The updater keeps nothing between steps, so
  * the next coordinator continues from the replicated state. */

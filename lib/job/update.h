@@ -5,7 +5,7 @@
 /* Records the newest cluster update in the job table, so that it is as durable as a job.
  *
  * The configuration has no part in an update, so no rollback or restore can repeat one. The
- * coordinator computes each step (update/update_step.h); users start and control the run.
+ * coordinator computes each step (procedure/update_step.h); users start and control the run.
  *
  * Invariants: a step applies only to the record that it was computed from. The entry that moves
  * a node to UPDATING or REBOOTING also creates and grants its job, which runs at most once.

@@ -8,6 +8,7 @@
 #include "api/job_request.h"
 #include "api/update_request.h"
 #include "model/names.h"
+#include "procedure/update_step.h"
 #include "replica/state_dump.h"
 #include "show/hazard.h"
 #include "show/update.h"
@@ -24,7 +25,6 @@
 #include "tools/muster/job_options.h"
 #include "tools/muster/update_preview.h"
 #include "tools/muster/update_progress.h"
-#include "update/update_step.h"
 #include "whatif/update_forecast.h"
 
 #define ACTION_OPTIONS "--status --pause --resume --skip --abort"

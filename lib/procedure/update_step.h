@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_UPDATE_UPDATE_STEP_H
-#define MU_UPDATE_UPDATE_STEP_H
+#ifndef MU_PROCEDURE_UPDATE_STEP_H
+#define MU_PROCEDURE_UPDATE_STEP_H
 
 /* Computes the next step of a cluster update (job/update.h) from the replicated state.
  *
@@ -38,4 +38,4 @@ struct mu_update_plan_input mu_update_step_list_pending(struct mu_arena *arena,
                                                         const struct mu_update_step_input *input,
                                                         const struct mu_update *update);
 
-#endif /* MU_UPDATE_UPDATE_STEP_H */
+#endif /* MU_PROCEDURE_UPDATE_STEP_H */

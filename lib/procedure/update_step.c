@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "update/update_step.h"
+#include "procedure/update_step.h"
 
 #include <inttypes.h>
 #include <string.h>
