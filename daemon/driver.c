@@ -30,7 +30,6 @@
 #include "daemon/recorder/past_query.h"
 #include "daemon/recorder/recording.h"
 #include "daemon/services/alerts.h"
-#include "daemon/services/balancer.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
 #include "daemon/services/guard_link.h"
@@ -38,10 +37,10 @@
 #include "daemon/services/node_reply.h"
 #include "daemon/services/notify.h"
 #include "daemon/services/pcmk_files.h"
+#include "daemon/services/procedure_runner.h"
 #include "daemon/services/readings.h"
 #include "daemon/services/resilience.h"
 #include "daemon/services/startup.h"
-#include "daemon/services/updater.h"
 #include "daemon/services/watchdog.h"
 #include "daemon/store/event_log.h"
 #include "daemon/store/fallback_file.h"
@@ -267,8 +266,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         if (!effect->is_heartbeat) { /* Else it is never quiet enough for an audit. */
             mu_resilience_changed(driver->outlook);
         }
-        mu_balancer_changed(driver->balancer);
-        mu_updater_changed(driver->updater);
+        mu_procedure_runner_changed(driver->procedures);
         mu_fence_watch_changed(driver->fence_watch);
         mu_drills_changed(driver->drills);
         mu_job_archiver_changed(driver->archiver);
@@ -618,7 +616,7 @@ api_readings(void *context)
     struct mu_readings readings = mu_readings_get(driver->readings);
 
     readings.recorder = mu_recording_get_notice(driver->recording, &readings.version);
-    readings.balance = mu_balancer_get_notice(driver->balancer, &readings.version);
+    readings.balance = mu_procedure_runner_get_notice(driver->procedures, &readings.version);
     readings.drill = mu_drills_get_summary(driver->drills, &readings.version);
     return readings;
 }
@@ -823,10 +821,8 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     driver->fence_watch = mu_fence_watch_new(&(struct mu_fence_watch_config){
         driver->config.loop, api_core, fencing_ask, driver});
     driver->outlook = mu_resilience_new(&outlook);
-    driver->balancer = mu_balancer_new(&(struct mu_balancer_config){
-        driver->config.loop, driver->core, snapshot_take, api_submit, on_changed, driver});
-    driver->updater = mu_updater_new(&(struct mu_updater_config){
-        driver->config.loop, driver->core, snapshot_take, api_job, driver});
+    driver->procedures = mu_procedure_runner_new(&(struct mu_procedure_runner_config){
+        driver->config.loop, driver->core, snapshot_take, api_job, api_submit, on_changed, driver});
     driver->asks = mu_asks_new(driver->config.loop, &handler, driver->core);
     driver->api = mu_api_new(&host);
     if (!driver->api || !driver->outlook) {
@@ -1181,8 +1177,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_api_free(driver->api);
     mu_event_log_close(driver->journal);
     mu_resilience_free(driver->outlook);
-    mu_balancer_free(driver->balancer);
-    mu_updater_free(driver->updater);
+    mu_procedure_runner_free(driver->procedures);
     mu_drills_free(driver->drills);
     mu_alerts_free(driver->alerts);
     mu_job_archiver_free(driver->archiver);

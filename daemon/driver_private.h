@@ -31,8 +31,7 @@ struct mu_driver {
     struct mu_event_log *journal;
     struct mu_recording *recording;
     struct mu_resilience *outlook;
-    struct mu_balancer *balancer;
-    struct mu_updater *updater;
+    struct mu_procedure_runner *procedures;
     struct mu_pcmk_files *pcmk_files;
     struct mu_alerts *alerts;
     struct mu_job_link *jobs;

@@ -133,6 +133,7 @@ def list_cases() -> dict[str, Callable[[], list[bytes]]]:
         "confirm, refused": fixed("confirm", node="node1"),
         "fence-release": fixed("fence-release"),
         "force-start, refused": fixed("force-start"),
+        "procedure-control": fixed("procedure-control", action="check", kind="drain", owner=1),
         "update-control, refused": fixed("update-control", action="abort")}
 
 

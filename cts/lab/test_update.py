@@ -106,6 +106,46 @@ class Members(UpdateTest):
         self.lab.wait(lambda: list(self.lab.both(path)) == [("node2", path)], "web runs once")
         self.succeeds("--resume")
 
+    def test_a_service_that_a_failed_command_starts_is_stopped(self):
+        self.settle()
+        [(_, path)] = self.lab.both("/run/*/Dummy-web.state")
+        self.fails("exited with status 1", "--node", "node3", "--", "sh", "-c", f"touch {path}; false")
+        self.lab.wait(lambda: list(self.lab.both(path)) == [("node2", path)], "web runs once")
+        self.succeeds("--abort")
+
+    def test_a_failure_during_the_hold_time_pauses(self):
+        self.succeeds("--detach", "--hold", "1h", "--node", "node1", "--node", "node3", "--", "sleep", "2")
+        self.lab.wait(lambda: "--hold" in (self.record()["waiting"] or ""), "the update holds")
+        self.lab.shell("node2", "rm /run/*/Dummy-web.state")
+        self.fails('"web" failed its monitor', "--status", "--follow")
+        self.assertEqual(self.record()["state"], "paused")
+        self.succeeds("--abort")
+        self.good("resource", "cleanup", "web", "--wait")
+
+    def test_other_procedures_wait_or_are_refused(self):
+        self.succeeds("--detach", "--node", "node3", "--", "sh", "-c", f"{COUNT}; {GATE}")
+        self.lab.wait(lambda: self.runs("node3"), "the command runs")
+        self.assertEqual(self.status()["procedure"]["kind"], "update")
+        for words in (["node", "drain", "node2", "--deadline", "1s"], ["balance", "--format", "json"],
+                      ["cluster", "remove", "node2", "--move"]):
+            done = self.tool(*words)
+            self.assertIn("a cluster update is in progress", done.stdout + done.stderr)
+        self.assertFalse(self.is_standby("node2"))
+        self.lab.run("node3", "touch", "/run/go")
+        self.good("node", "drain", "node2")
+        self.good("node", "online", "node2", "--wait")
+        self.succeeds("--status", "--follow")
+
+    def test_a_node_with_a_task_is_not_empty(self):
+        job = self.good("job", "submit", "--node", "node3", "--", "sleep", "987").strip()
+        self.lab.wait(lambda: self.lab.processes("node3", "^sleep.987"), "the task runs")
+        self.lab.wait(lambda: self.tool("node", "drain", "node3", "--deadline", "8s").returncode == 0,
+                      "the drain succeeds")
+        self.assertFalse(self.lab.processes("node3", "^sleep.987"))
+        self.assertNotIn("procedure", self.status())
+        self.good("job", "cancel", job)
+        self.good("node", "online", "node3", "--wait")
+
     def test_a_stale_primary_does_not_replace_the_real_one(self):
         self.good("configure", "load", "update", "-", "--wait", text=(
             "primitive db ocf:heartbeat:Stateful params state=/var/lib/db\nclone dbs db meta promotable=true\n"
@@ -327,6 +367,26 @@ class PairWithRemotes(UpdateTest):
         self.fails("the reboot cannot start", "--status", "--follow")
         self.lab.wait(lambda: set(self.resource("mail")["nodes"]) - {"node2"}, "mail runs again")
         self.assertFalse(self.is_standby("node1"))
+
+
+class SelfFencing(UpdateTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--watchdog", token_ms=3000)
+
+    def test_the_update_stops_at_a_node_that_is_no_longer_armed(self):
+        self.define("web")
+        self.lab.wait(lambda: all((one["lease"] or {}).get("state") == "armed"
+                                  for one in self.status()["nodes"]), "all nodes are armed")
+        self.succeeds("--node", "node3", "--reboot", "--", "true")
+        self.succeeds("--detach", "--node", "node2", "--node", "node3", "--reboot", "--", "sh", "-c",
+                      f"{COUNT}; echo SBD_WATCHDOG_DEV=/dev/absent >/etc/default/sbd")
+        self.lab.wait(lambda: "no longer armed" in (self.record().get("waiting") or ""),
+                      "the update waits", timeout_s=300)
+        self.fails("timed out", "--resume", "--wait-timeout", "5s")
+        [failed] = [one["name"] for one in self.record()["nodes"] if one["failed"]]
+        self.assertTrue(self.is_standby(failed))
+        self.assertEqual(self.runs("node2") + self.runs("node3"), 1)
 
 
 class OneNode(UpdateTest):

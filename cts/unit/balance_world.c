@@ -88,11 +88,11 @@ action_check(const struct world *world, const struct mu_plan *plan, const struct
                               plan->actions[i].task == MU_TASK_MIGRATE_TO);
     }
     ck_assert_msg(mu_balance_has_member(move, top), "%s is disturbed by the move of %s", top,
-                  move->members);
+                  move->resource);
     ck_assert_msg(is_live ? !mu_text_equal_or_null(flag, "false")
                           : mu_text_equal_or_null(flag, "true") && !move->is_live,
                   "%s does not allow the move of %s (balance=%s, live: %d, announced: %d)",
-                  action->op.resource, move->members, flag ? flag : "", is_live, move->is_live);
+                  action->op.resource, move->resource, flag ? flag : "", is_live, move->is_live);
     ck_assert_str_eq(world->snapshot.status->nodes[action->node].name, move->from.node);
 }
 
@@ -259,7 +259,7 @@ world_record(struct world *world, const char *user, const char *message)
 {
     ck_assert_uint_lt(world->revisions_count, sizeof(world->revisions) / sizeof(*world->revisions));
     world->revisions[world->revisions_count++] = (struct mu_balance_revision){
-        .name = "0.7", .user = user, .message = message, .wall_ms = world->snapshot.now_ms};
+        .name = "0.7", .user = user, .legacy_message = message, .wall_ms = world->snapshot.now_ms};
 }
 
 void
@@ -293,5 +293,7 @@ world_move(struct world *world, const struct mu_balance_move *move, const char *
         }
         ck_assert_str_eq(world->snapshot.status->nodes[one->node].name, move->to.node);
     }
-    world_record(world, user, mu_balance_record_move(&world->arena, move));
+    world_record(world, user, NULL);
+    world->revisions[world->revisions_count - 1].change =
+        (struct mu_balance_change){MU_BALANCE_MOVE, *move};
 }

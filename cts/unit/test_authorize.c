@@ -299,6 +299,7 @@ static const struct {
     {"w1", ASK("confirm", ", \"node\": \"n1\""), -EPERM},
     {"w1", ASK("fence-release", ""), -EPERM},
     {"w1", ASK("force-start", ""), -EPERM},
+    {"w1", ASK("procedure-control", ", \"action\": \"start\", \"kind\": \"drain\""), -EPERM},
     {"w1", ASK("update-control", ", \"action\": \"abort\""), -EPERM},
     {"w1", ASK("alert-test", ""), -EPERM},
     {"w1", ASK("fence", ", \"node\": \"w1\""), -EPERM},

@@ -52,7 +52,7 @@ assert_move(const char *members, const char *node)
 
     ck_assert_msg(balance->moves_count == 1, "%u moves: %s", balance->moves_count,
                   balance->obstacles_count > 0 ? balance->obstacles[0].text : "");
-    ck_assert_str_eq(balance->moves[0].members, members);
+    ck_assert_str_eq(mu_balance_format_members(&world.arena, &balance->moves[0]), members);
     ck_assert_str_eq(balance->moves[0].to.node, node);
     return &balance->moves[0];
 }

@@ -607,6 +607,7 @@ assert_message_is_hidden(const json_t *answer)
     mu_index_init(&view.visible, &view.arena);
     mu_index_init(&view.attributes, &view.arena);
     view.user.name = "bob";
+    (void)mu_index_add(&view.hidden, "s3cret-db", 0);
     ck_assert_int_eq(mu_doc_parse((struct mu_span){(const unsigned char *)cib, sizeof(cib) - 1},
                                   &view.cib, NULL),
                      0);
@@ -624,7 +625,8 @@ START_TEST(a_restricted_user_does_not_get_the_resources_of_a_failback)
 {
     json_t *answer = json_pack("{s:s}", "xml",
                                "<cib><status><nvpair name='a' value='by alice'/>"
-                               "<nvpair name='#update' value='done s3cret'/></status></cib>");
+                               "<nvpair name='#update-return-s3cret-db' value='true'/>"
+                               "</status></cib>");
 
     assert_message_is_hidden(answer);
     json_decref(answer);

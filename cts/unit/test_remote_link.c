@@ -9,7 +9,7 @@
 #include "load/report.h"
 #include "model/names.h"
 #include "node/core.h"
-#include "procedure/update_step.h"
+#include "procedure/procedure_step.h"
 #include "remote/link.h"
 #include "remote/work.h"
 #include "replica/body.h"
@@ -734,18 +734,19 @@ START_TEST(a_release_fences_the_unreachable_nodes)
 }
 END_TEST
 
-/* Does the work of the daemon's updater until the node has its command. */
+/* Does the work of the daemon's adapter until the node has its command. */
 static void
 update_advance(void)
 {
     const struct mu_state *state = mu_core_get_state(core);
 
     for (uint64_t request = 2; peer->run_number == 0; request++) {
-        const struct mu_update_step_input input = {
-            state, mu_state_make_snapshot(state, 1, state->wall_ms, &arena), {0}, true};
-        const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_UPDATE,
-                                           .action = MU_UPDATE_STEP,
-                                           .update = mu_update_step(&arena, &input).record};
+        const struct mu_procedure_input input = {
+            .state = state,
+            .snapshot = mu_state_make_snapshot(state, 1, state->wall_ms, &arena),
+            .is_idle = true,
+            .is_coordinator = true};
+        const struct mu_job_entry entry = mu_procedure_step(&arena, &input).entry;
 
         ck_assert_msg(request < 20, "%s", mu_update_describe(&state->jobs.update, &arena));
         if (entry.update.size > 0) {

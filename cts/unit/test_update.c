@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The state machine of a cluster update, on the real replica and planner. */
+/* Cluster updates and the admission of other procedures, on the real replica and planner. */
 
 #include <check.h>
 #include <errno.h>
@@ -7,14 +7,18 @@
 #include <string.h>
 
 #include "api/authorize.h"
+#include "api/procedure_request.h"
 #include "api/update_request.h"
 #include "base/text.h"
-#include "procedure/update_step.h"
+#include "procedure/procedure_step.h"
 #include "replica/apply.h"
+#include "replica/body.h"
 #include "replica/feature.h"
 #include "replica/job_scene.h"
 #include "replica/job_trouble.h"
 #include "replica/state_dump.h"
+#include "show/balance.h"
+#include "show/show.h"
 
 #define REBOOT ", \"reboot\": [\"reboot\"]"
 
@@ -87,12 +91,13 @@ commit(struct mu_job_entry entry)
 static struct mu_job_entry
 step_make(void)
 {
-    const struct mu_update_step_input input = {
-        &state, mu_state_make_snapshot(&state, NODES, state.wall_ms, &scratch), {0}, true};
+    const struct mu_procedure_input input = {
+        .state = &state,
+        .snapshot = mu_state_make_snapshot(&state, NODES, state.wall_ms, &scratch),
+        .is_idle = true,
+        .is_coordinator = true};
 
-    return (struct mu_job_entry){.type = MU_JOB_ENTRY_UPDATE,
-                                 .action = MU_UPDATE_STEP,
-                                 .update = mu_update_step(&scratch, &input).record};
+    return mu_procedure_step(&scratch, &input).entry;
 }
 
 static void
@@ -285,7 +290,7 @@ START_TEST(test_a_command_without_a_result_is_not_repeated)
     ck_assert_str_eq(summary(), "failed updating! pending pending 1");
     control(MU_UPDATE_RESUME);
     ck_assert_str_eq(summary(), "running updating pending pending 1");
-    state.nodes[0].was_fenced = true;
+    state.nodes[0].boot_id = "second";
     ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 1);
     ck_assert_int_eq(commit(lost), 0);
     advance(0);
@@ -416,7 +421,7 @@ START_TEST(test_a_service_that_is_down_does_not_wait_for_jobs)
 {
     drain_block();
     configure("<primitive id=\"web\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\"/>");
-    state.jobs.update.services = "web ";
+    mu_vec_add(&rows, &state.jobs.update.services.list)->id = "web";
     advance(0);
     ck_assert_str_eq(summary(), "failed pending! pending pending 1");
 }
@@ -470,6 +475,232 @@ START_TEST(test_only_root_controls_an_update)
 }
 END_TEST
 
+/* ---- Procedures together -------------------------------------------------------------- */
+
+#define MOVE                                                                                    \
+    ", \"move\": {\"resources\": [\"a\", \"b\"], \"metric\": \"cpu\", \"from\": {\"node\": \"n2\"}, " \
+    "\"to\": {\"node\": \"n3\"}}"
+
+/* Sends a request of ten minutes about the node with 'id', which is also the owner. */
+static int
+procedure_send(const char *action, const char *kind, unsigned id)
+{
+    static const struct mu_api_credentials root = {.user = "root"};
+    const struct mu_authorize_client client = {.who = &root, .state = &state};
+    json_t *request = json_loads(
+        mu_text_make(&scratch,
+                     "{\"action\": \"%s\", \"kind\": \"%s\", \"node\": \"n%u\", \"owner\": %u, "
+                     "\"duration_ms\": 600000%s}",
+                     action, kind, id, id, strcmp(kind, "balance") == 0 ? MOVE : ""),
+        0, NULL);
+    struct mu_job_entry entry;
+    struct mu_errbuf err;
+    const int r = mu_procedure_request_read(request, &client, &scratch, &entry, &err);
+
+    json_decref(request);
+    return r > 0 ? commit(entry) : r;
+}
+
+static const char *
+current_kind(void)
+{
+    return mu_procedure_kind_name(mu_procedure_find(&state.jobs, state.wall_ms).kind);
+}
+
+static void
+fencing_add(void)
+{
+    struct mu_state_fence *fence = mu_state_add_fence(&state, 1);
+
+    fence->target_id = 3;
+    fence->action = "reboot";
+    fence->state = MU_FENCE_DONE;
+    fence->asked_wall_ms = ++state.wall_ms;
+}
+
+static const char *const kinds[] = {"drain", "removal", "balance", "drill"};
+
+START_TEST(test_only_one_procedure_runs_and_it_expires)
+{
+    ck_assert_int_eq(procedure_send("start", kinds[_i], 2), 0);
+    for (unsigned i = 0; i < 4; i++) {
+        ck_assert_int_eq(procedure_send("start", kinds[i], 3), -EBUSY);
+        ck_assert_int_eq(procedure_send("finish", kinds[i], 3), 0);
+    }
+    start("");
+    ck_assert_str_eq(summary(), "running 0");
+    ck_assert_str_eq(current_kind(), kinds[_i]);
+    advance(11);
+    ck_assert_str_eq(summary(), "running updating pending pending 1");
+    ck_assert_int_eq(procedure_send("start", kinds[_i], 2), -EBUSY);
+    finish(1);
+    ck_assert_int_eq(procedure_send("start", kinds[_i], 2), _i < 2 ? 0 : -EBUSY);
+}
+END_TEST
+
+START_TEST(test_a_new_procedure_voids_a_step_under_way)
+{
+    struct mu_job_entry step;
+
+    start(", \"start_ms\": 2000");
+    state.wall_ms = 2000;
+    step = step_make();
+    ck_assert_int_eq(procedure_send("start", "drill", 2), 0);
+    ck_assert_int_eq(commit(step), -ESTALE);
+}
+END_TEST
+
+START_TEST(test_a_removal_contains_its_drain_and_stops_after_a_fencing)
+{
+    ck_assert_int_eq(procedure_send("start", "update", 2), -EINVAL);
+    ck_assert_int_eq(procedure_send("start", "removal", 9), -EINVAL);
+    ck_assert_int_eq(procedure_send("start", "removal", 2), 0);
+    ck_assert_int_eq(procedure_send("start", "drain", 2), 0);
+    ck_assert_int_eq(procedure_send("finish", "drain", 2), 0);
+    ck_assert_str_eq(current_kind(), "removal");
+    fencing_add();
+    ck_assert_int_eq(procedure_send("start", "removal", 2), -ECANCELED);
+}
+END_TEST
+
+START_TEST(test_a_drain_lasts_until_its_tasks_are_gone)
+{
+    start("");
+    state.jobs.update = (struct mu_update){0};
+    ck_assert_int_eq(procedure_send("start", "drain", 1), 0);
+    (void)mu_state_set_attribute(&state, &state.nodes[0], "standby", "on");
+    advance(4);
+    ck_assert(!mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    advance(2);
+    ck_assert(mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    finish(0);
+    ck_assert_str_eq(current_kind(), "none");
+}
+END_TEST
+
+START_TEST(test_a_move_is_remembered_by_its_record_and_not_by_a_message)
+{
+    struct mu_revision revision = {.config_epoch = state.config_epoch + 1,
+                                   .author = mu_revision_nobody()};
+    struct mu_balance_history history;
+    json_t *json;
+
+    ck_assert_int_eq(procedure_send("start", "balance", 2), 0);
+    ck_assert_int_eq(procedure_send(_i == 0 ? "finish" : "cancel", "balance", 2), 0);
+    revision.author.user = "root";
+    revision.author.writer = _i == 2 ? MU_WRITER_UNKNOWN : MU_WRITER_OVERRIDE;
+    revision.author.message = "load balancing: move x,y from n8 (CPU 85%, expected 45%) to n9 (CPU "
+                              "0%, expected 40%) by live migration";
+    state.revisions = (struct mu_revisions){&revision, 1};
+    json = mu_show_revisions(&state);
+    state.revisions = (struct mu_revisions){0};
+    history = mu_show_balance_history(json, &scratch);
+    json_decref(json);
+    ck_assert_uint_eq(history.count, _i != 1);
+    ck_assert(_i == 1 || mu_balance_has_member(&history.items[0].move, _i == 0 ? "b" : "y"));
+}
+END_TEST
+
+START_TEST(test_a_fencing_without_a_reset_does_not_repeat_the_command)
+{
+    struct mu_job_entry lost;
+
+    start("");
+    state.nodes[0].state = MU_NODE_STATE_DOWN;
+    state.nodes[0].was_fenced = true;
+    advance(0);
+    ck_assert_str_eq(summary(), "failed updating! pending pending 1");
+    if (_i == 1) {
+        control(MU_UPDATE_ABORT);
+    }
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 0);
+    state.nodes[0].state = MU_NODE_STATE_ACTIVE;
+    if (_i == 1) {
+        start("");
+    } else {
+        control(MU_UPDATE_RESUME);
+    }
+    ck_assert_uint_eq(state.jobs.jobs_count, 1);
+    finish(0);
+    ck_assert_uint_eq(state.jobs.jobs_count, 2);
+}
+END_TEST
+
+START_TEST(test_an_update_holds_between_nodes)
+{
+    start(", \"hold_ms\": 3600000");
+    finish(0);
+    advance(59);
+    ck_assert_str_eq(summary(), "running done pending pending 1");
+    advance(1);
+    finish(0);
+    advance(60);
+    finish(0);
+    ck_assert_str_eq(summary(), "done done done done 3");
+}
+END_TEST
+
+START_TEST(test_an_update_pauses_after_a_fencing)
+{
+    start("");
+    fencing_add();
+    finish(0);
+    ck_assert_str_eq(summary(), "paused done pending pending 1");
+    ck_assert(mu_update_needs_user(update));
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "running done updating pending 2");
+}
+END_TEST
+
+START_TEST(test_an_update_is_not_done_while_the_cluster_tolerates_less)
+{
+    start(", \"nodes\": [\"n1\"]");
+    state.nodes[2].state = MU_NODE_STATE_DOWN;
+    finish(0);
+    ck_assert_str_eq(summary(), "running done 1");
+    advance(16);
+    ck_assert_str_eq(summary(), "paused done 1");
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "done done 1");
+}
+END_TEST
+
+START_TEST(test_no_command_starts_after_a_forced_start)
+{
+    start(", \"hold_ms\": 60000");
+    finish(0);
+    state.epoch = mu_state_epoch_forced(state.epoch, state.wall_ms + 30000);
+    advance(2);
+    ck_assert_str_eq(summary(), "paused done pending pending 1");
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "running done updating pending 2");
+}
+END_TEST
+
+START_TEST(test_a_member_of_release_0_3_gets_only_what_it_can_read)
+{
+    const struct mu_job_entry request = start(", \"hold_ms\": 60000");
+    struct mu_job_entry entry;
+
+    finish(0);
+    ck_assert_int_eq(procedure_send("start", "drain", 2), 0);
+    state.members[1].feature_level = MU_FEATURE_PROCEDURE - 1;
+    mu_apply_procedures_downgrade(&(struct mu_apply){.state = &state, .scratch = &scratch});
+    ck_assert_str_eq(summary(), "paused done pending pending 1");
+    ck_assert_int_eq(commit(request), -EAGAIN);
+    ck_assert_int_eq(entry_read(", \"hold_ms\": 1", &entry), -EOPNOTSUPP);
+    ck_assert_int_eq(procedure_send("start", "drain", 2), 0);
+    ck_assert_int_eq(procedure_send("start", "drill", 2), -EBUSY);
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "running done updating pending 2");
+    ck_assert(!mu_update_is_extended(mu_body_encode(&scratch, mu_update_visit, &state.jobs.update)));
+    state.members[1].feature_level = MU_FEATURE_PROCEDURE;
+    finish(0);
+    finish(0);
+    ck_assert_str_eq(summary(), "done done done done 3");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -501,6 +732,17 @@ main(void)
     tcase_add_loop_test(tests, test_an_abandoned_reboot_is_cancelled, 0, 2);
     tcase_add_test(tests, test_a_job_that_its_own_reboot_ends_raises_no_alarm);
     tcase_add_test(tests, test_only_root_controls_an_update);
+    tcase_add_loop_test(tests, test_only_one_procedure_runs_and_it_expires, 0, 4);
+    tcase_add_test(tests, test_a_new_procedure_voids_a_step_under_way);
+    tcase_add_test(tests, test_a_removal_contains_its_drain_and_stops_after_a_fencing);
+    tcase_add_test(tests, test_a_drain_lasts_until_its_tasks_are_gone);
+    tcase_add_loop_test(tests, test_a_move_is_remembered_by_its_record_and_not_by_a_message, 0, 3);
+    tcase_add_loop_test(tests, test_a_fencing_without_a_reset_does_not_repeat_the_command, 0, 2);
+    tcase_add_test(tests, test_an_update_holds_between_nodes);
+    tcase_add_test(tests, test_an_update_pauses_after_a_fencing);
+    tcase_add_test(tests, test_an_update_is_not_done_while_the_cluster_tolerates_less);
+    tcase_add_test(tests, test_no_command_starts_after_a_forced_start);
+    tcase_add_test(tests, test_a_member_of_release_0_3_gets_only_what_it_can_read);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

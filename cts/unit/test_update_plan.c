@@ -391,7 +391,7 @@ START_TEST(a_pinned_resource_stops_only_with_permission)
     assert_contains(forecast->obstacle, "\"a\" would stop");
     input.may_stop = true;
     ck_assert_str_eq(course(), "n2; n1 a> a>n1; end");
-    ck_assert_str_eq(forecast->steps.items[1].plan.services, "");
+    ck_assert_uint_eq(forecast->steps.items[1].plan.services.list.count, 0);
     ck_assert_int_eq(forecast->services.items[0].downtime.expected_ms, MU_UPDATE_FORECAST_UNKNOWN);
     attributes_set("maintenance", "true", NULL, NULL);
     ck_assert_str_eq(course(), "n2; n1; !");
@@ -521,20 +521,20 @@ start_fail(void)
 START_TEST(a_drain_ends_when_the_services_run_elsewhere)
 {
     const struct mu_snapshot *draining;
-    const char *services;
+    struct mu_update_services services;
 
     cluster_start(2, DUMMY("a"));
     input.nodes_count = 1;
     services = mu_update_plan_next(&arena, &input).services;
     attributes_set(MU_UPDATE_MARK, MU_UPDATE_MARK_DRAINED, NULL, NULL);
     draining = input.snapshot;
-    assert_contains(mu_update_plan_check_drain(&arena, &input, services).text, "still active");
+    assert_contains(mu_update_plan_check_drain(&arena, &input, &services).text, "has not started");
     settle();
-    ck_assert_int_eq(mu_update_plan_check_drain(&arena, &input, services).state,
+    ck_assert_int_eq(mu_update_plan_check_drain(&arena, &input, &services).state,
                      MU_UPDATE_PLAN_READY);
     input.snapshot = draining;
     start_fail();
-    ck_assert_int_eq(mu_update_plan_check_drain(&arena, &input, services).state,
+    ck_assert_int_eq(mu_update_plan_check_drain(&arena, &input, &services).state,
                      MU_UPDATE_PLAN_FAILED);
 }
 END_TEST
@@ -664,7 +664,8 @@ START_TEST(stickiness_is_no_remedy_for_a_failback)
 
     cluster_start(2, DUMMY("a") "rsc_defaults resource-stickiness=1\n"
                                 "location l a rule 100: defined fast\n");
-    attributes_set(_i ? MU_UPDATE_MARK : "fast", NULL, _i ? MU_UPDATE_MARK_DONE " a" : "1", NULL);
+    attributes_set(MU_UPDATE_MARK, NULL, _i ? MU_UPDATE_MARK_DONE : NULL, NULL);
+    attributes_set(_i ? MU_UPDATE_MARK_RETURN "a" : "fast", NULL, "1", NULL);
     plan = mu_annotate_plan(&arena, input.snapshot, 0);
     ck_assert_uint_eq(plan->after[0].node, 1);
     ck_assert_int_eq(mu_rebalance_list(&arena, input.snapshot, plan).stickiness, _i ? 0 : 101);

@@ -407,6 +407,7 @@ static const struct {
     {"state", answer_state},
     {"alert-test", answer_alert_test},
     {"update", mu_api_job_show_update},
+    {"procedure-control", mu_api_job_control_procedure},
     {"update-control", mu_api_job_control_update},
     {"jobs", mu_api_job_list},
     {"job-submit", mu_api_job_ask},

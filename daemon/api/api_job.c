@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/job_request.h"
+#include "api/procedure_request.h"
 #include "api/schedule_remote.h"
 #include "api/update_request.h"
 #include "base/field.h"
@@ -61,7 +62,8 @@ entry_submit(struct mu_api *api, const struct mu_api_task *task)
         mu_api_job_refuse_busy(api, task->client);
         return;
     }
-    api->waiters[api->waiters_count - 1].is_job = entry.type != MU_JOB_ENTRY_UPDATE;
+    api->waiters[api->waiters_count - 1].is_job =
+        entry.type != MU_JOB_ENTRY_UPDATE && entry.type != MU_JOB_ENTRY_PROCEDURE;
 }
 
 static void
@@ -252,6 +254,28 @@ mu_api_job_control_update(struct mu_api *api, const struct mu_api_call *call)
     rc = mu_update_request_read(call->request, mu_api_state(api), &api->scratch, &entry, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
+    } else {
+        submit(api, call, &entry);
+    }
+}
+
+void
+mu_api_job_control_procedure(struct mu_api *api, const struct mu_api_call *call)
+{
+    struct mu_errbuf err = {.text = ""};
+    struct mu_authorize_client client;
+    struct mu_job_entry entry;
+    int rc;
+
+    if (!is_admitted(api, call)) {
+        return;
+    }
+    client = mu_api_access_client(api, call->credentials);
+    rc = mu_procedure_request_read(call->request, &client, &api->scratch, &entry, &err);
+    if (rc < 0) {
+        mu_api_access_refuse(api, call->client, rc, err.text);
+    } else if (rc == 0) {
+        mu_api_respond(api, call->client, json_object());
     } else {
         submit(api, call, &entry);
     }

@@ -26,7 +26,8 @@ void mu_api_job_output_changed(struct mu_api *api);
 
 void mu_api_job_client_gone(struct mu_api *api, uint64_t client);
 
-/* Answer the requests "update" and "update-control". */
+/* Answer the requests "procedure-control", "update" and "update-control". */
+mu_api_handler mu_api_job_control_procedure;
 mu_api_handler mu_api_job_show_update;
 mu_api_handler mu_api_job_control_update;
 

@@ -15,6 +15,7 @@
 #include "drill/drill.h"
 #include "drill/json.h"
 #include "drill/results.h"
+#include "procedure/procedure_step.h"
 #include "replica/remotes.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
@@ -238,7 +239,7 @@ schedule_run(struct mu_drills *drills, const struct mu_state *state)
     }
     tick_within(drills, SCHEDULE_TICK_MS);
     if (!mu_core_is_quorate(core) || !mu_core_is_idle(core) ||
-        mu_update_is_open(&state->jobs.update) ||
+        mu_procedure_is_open(state) ||
         drills->command.state != MU_EXEC_PROCESS_IDLE || !is_due(drills, interval_ms)) {
         return;
     }

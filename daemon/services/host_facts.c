@@ -315,6 +315,11 @@ mu_host_facts_make(const struct mu_host_facts_context *context)
 
     (void)json_object_set_new(facts, "broken_hooks", broken_hooks_build(context));
     (void)json_object_set_new(facts, "exports_logs", json_true());
+    if (access("/run/systemd/system", F_OK) == 0) {
+        (void)json_object_set_new(facts, "starts_at_boot",
+                                  json_boolean(mu_host_facts_starts_at_boot("musterd.service") ||
+                                               mu_host_facts_starts_at_boot("muster-remoted.service")));
+    }
     if (facts && uname(&system) == 0) {
         (void)json_object_set_new(facts, "hostname", json_string(system.nodename));
         (void)json_object_set_new(facts, "kernel", json_string(system.release));

@@ -99,6 +99,12 @@ limits_check(const struct reader *reader, const struct mu_update_options *option
         mu_errbuf_set(reader->err, "invalid batch size: expected 1 to %d", MU_NODES_COUNT_MAX);
     } else if (options->start_ms < 0 || options->start_ms - reader->state->wall_ms > DELAY_MAX_MS) {
         mu_errbuf_set(reader->err, "invalid start time: expected a time within a year from now");
+    } else if (options->hold_ms < 0 || options->hold_ms > TIMEOUT_MAX_MS) {
+        mu_errbuf_set(reader->err, "invalid hold time (--hold): expected at most 7 days");
+    } else if (options->hold_ms > 0 && mu_state_level(reader->state) < MU_FEATURE_PROCEDURE) {
+        mu_errbuf_set(reader->err, "a hold time is not supported while a member runs Muster 0.3; "
+                                   "update one node at a time with --node");
+        return -EOPNOTSUPP;
     } else if (strlen(options->message) > MESSAGE_LENGTH_MAX) {
         mu_errbuf_set(reader->err, "the message is too long; the limit is %d bytes",
                       MESSAGE_LENGTH_MAX);
@@ -120,6 +126,7 @@ start_read(const struct reader *reader, json_t *json, struct mu_update *update)
     json_int_t command_ms = DEFAULT_COMMAND_TIMEOUT_MS;
     json_int_t reboot_ms = DEFAULT_TIMEOUT_MS;
     json_int_t wait_ms = DEFAULT_TIMEOUT_MS;
+    json_int_t hold_ms = 0;
     const char *message = "";
     int may_stop = 0;
     int has_failback = 1;
@@ -127,11 +134,12 @@ start_read(const struct reader *reader, json_t *json, struct mu_update *update)
     int r;
 
     if (json_unpack_ex(json, &error, JSON_STRICT,
-                       "{s:o, s?o, s?o, s?I, s?I, s?I, s?I, s?I, s?I, s?s, s?b, s?b}", "command",
+                       "{s:o, s?o, s?o, s?I, s?I, s?I, s?I, s?I, s?I, s?s, s?b, s?b, s?I}", "command",
                        &command, "reboot", &reboot, "nodes", &nodes, "batch", &batch, "start_ms",
                        &start_ms, "drain_timeout_ms", &drain_ms, "command_timeout_ms", &command_ms,
                        "reboot_timeout_ms", &reboot_ms, "wait_timeout_ms", &wait_ms, "message",
-                       &message, "allow_stop", &may_stop, "failback", &has_failback) < 0) {
+                       &message, "allow_stop", &may_stop, "failback", &has_failback, "hold_ms",
+                       &hold_ms) < 0) {
         mu_errbuf_set(reader->err, "invalid value for field \"update\": %s; see muster-api(7)",
                       mu_text_clean(reader->arena, error.text, MU_TEXT_LINE));
         return -EINVAL;
@@ -142,6 +150,7 @@ start_read(const struct reader *reader, json_t *json, struct mu_update *update)
         .may_stop = may_stop != 0,
         .has_failback = has_failback != 0,
         .start_ms = start_ms,
+        .hold_ms = hold_ms,
         .drain_timeout_ms = drain_ms,
         .command_timeout_ms = command_ms,
         .reboot_timeout_ms = reboot_ms,

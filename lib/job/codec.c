@@ -313,6 +313,7 @@ mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
     }
     if (archive->reader) {
         jobs->update = (struct mu_update){0}; /* It follows only where there is one. */
+        jobs->procedures = (struct mu_procedures){0};
         mu_job_table_count(jobs, archive->arena);
     }
 }
@@ -396,8 +397,8 @@ mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch)
     rest.jobs_count = 0;
     rest.ends_count = 0;
     mu_job_table_visit(&archive, &rest);
-    if (rest.update.id != 0) {
-        mu_update_visit(&archive, &rest.update);
+    if (mu_procedure_has_record(&rest)) {
+        mu_procedure_visit(&archive, &rest);
     }
     return mu_digest_join(digest, written_take(&writer));
 }
@@ -440,6 +441,20 @@ visit_word(struct mu_archive *archive, struct mu_job_entry *entry)
     }
 }
 
+/* Release 0.3 would accept a gated record and then apply it differently, so its action is written
+ * as one that 0.3 cannot decode. */
+static void
+visit_procedure_entry(struct mu_archive *archive, struct mu_job_entry *entry)
+{
+    enum { ACTIONS = MU_UPDATE_STEP + 1 };
+    const unsigned value =
+        entry->action + (archive->writer && mu_procedure_is_gated(entry) ? ACTIONS : 0U);
+
+    entry->has_options = true;
+    entry->action = (enum mu_update_action)(mu_archive_enum(archive, value, 2 * ACTIONS) % ACTIONS);
+    mu_archive_span(archive, &entry->update);
+}
+
 void
 mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
 {
@@ -452,11 +467,8 @@ mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
         visit_submit_entry(archive, entry);
         return;
     }
-    if (entry->type == MU_JOB_ENTRY_UPDATE) {
-        entry->has_options = true;
-        entry->action =
-            (enum mu_update_action)mu_archive_enum(archive, entry->action, MU_UPDATE_STEP + 1);
-        mu_archive_span(archive, &entry->update);
+    if (entry->type == MU_JOB_ENTRY_UPDATE || entry->type == MU_JOB_ENTRY_PROCEDURE) {
+        visit_procedure_entry(archive, entry);
         return;
     }
     mu_archive_u64(archive, &entry->id);

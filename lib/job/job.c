@@ -524,6 +524,8 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
         return give_up_apply(work);
     case MU_JOB_ENTRY_UPDATE:
         return mu_job_update_apply(work, epoch);
+    case MU_JOB_ENTRY_PROCEDURE:
+        return mu_job_procedure_apply(work);
     case MU_JOB_ENTRY_FORGET:
         mu_job_series_forget(work->jobs, work->entry);
         break;

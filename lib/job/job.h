@@ -26,6 +26,7 @@
 #include "base/digest.h"
 #include "base/errbuf.h"
 #include "base/span.h"
+#include "job/procedure.h"
 #include "job/update.h"
 #include "wire/archive.h"
 
@@ -269,6 +270,7 @@ struct mu_jobs {
     uint32_t series_count;
     uint32_t series_capacity;
     struct mu_update update; /* Encoded apart from the table. */
+    struct mu_procedures procedures; /* Encoded with the update. */
     struct mu_job_totals totals;
 };
 
@@ -292,6 +294,7 @@ enum mu_job_entry_type {
     MU_JOB_ENTRY_FORGET, /* The coordinator: there is no schedule 'text' any more, whose
                             newest due time was 'due_ms'. */
     MU_JOB_ENTRY_UPDATE, /* Option. 'action' on the cluster update. */
+    MU_JOB_ENTRY_PROCEDURE, /* 'update' is an encoded struct mu_procedure_request. */
     MU_JOB_ENTRY_TYPES_COUNT,
 };
 

@@ -47,6 +47,9 @@ struct mu_job_answer mu_job_control_apply(const struct mu_job_work *work);
 /* Applies MU_JOB_ENTRY_UPDATE (update_apply.c). */
 struct mu_job_answer mu_job_update_apply(const struct mu_job_work *work, uint64_t epoch);
 
+/* Applies MU_JOB_ENTRY_PROCEDURE (procedure.c). */
+struct mu_job_answer mu_job_procedure_apply(const struct mu_job_work *work);
+
 /* Enters the submission in its series (series.c). 0, -EALREADY if its due time is not new,
  * or -ENOSPC. */
 MU_NODISCARD int mu_job_series_submit(const struct mu_job_work *work);

@@ -8,67 +8,6 @@
 #include "base/time.h"
 #include "model/update_mark.h"
 
-static void
-visit_optional(struct mu_archive *archive, const char **text)
-{
-    const char *empty = "";
-
-    mu_archive_text(archive, *text || archive->reader ? text : &empty);
-}
-
-static void
-visit_node(struct mu_archive *archive, struct mu_update_node *node)
-{
-    mu_archive_text(archive, &node->name);
-    node->phase =
-        (enum mu_update_phase)mu_archive_enum(archive, node->phase, MU_UPDATE_NODE_SKIPPED + 1);
-    mu_archive_bool(archive, &node->is_failed);
-    visit_optional(archive, &node->reason);
-    mu_archive_u32(archive, &node->batch);
-    mu_archive_u32(archive, &node->node_id);
-    mu_archive_u64(archive, &node->life);
-    mu_archive_u64(archive, &node->job);
-    mu_archive_u64(archive, &node->reboot_job);
-    mu_archive_i64(archive, &node->since_ms);
-    mu_archive_u64(archive, &node->serial);
-    visit_optional(archive, &node->return_mark);
-}
-
-static void
-visit_options(struct mu_archive *archive, struct mu_update_options *options)
-{
-    mu_archive_span(archive, &options->command);
-    mu_archive_span(archive, &options->reboot);
-    visit_optional(archive, &options->message);
-    mu_archive_u32(archive, &options->batch_size);
-    mu_archive_bool(archive, &options->may_stop);
-    mu_archive_bool(archive, &options->has_failback);
-    mu_archive_i64(archive, &options->start_ms);
-    mu_archive_i64(archive, &options->drain_timeout_ms);
-    mu_archive_i64(archive, &options->command_timeout_ms);
-    mu_archive_i64(archive, &options->reboot_timeout_ms);
-    mu_archive_i64(archive, &options->wait_timeout_ms);
-}
-
-void
-mu_update_visit(struct mu_archive *archive, struct mu_update *update)
-{
-    uint32_t capacity;
-
-    mu_archive_u64(archive, &update->id);
-    mu_archive_u64(archive, &update->serial);
-    update->state =
-        (enum mu_update_state)mu_archive_enum(archive, update->state, MU_UPDATE_DONE + 1);
-    mu_archive_u64(archive, &update->state_serial);
-    visit_options(archive, &update->options);
-    mu_archive_i64(archive, &update->started_ms);
-    mu_archive_i64(archive, &update->changed_ms);
-    visit_optional(archive, &update->waiting);
-    MU_ARCHIVE_ROWS(archive, update->nodes, update->nodes_count, capacity, visit_node);
-    (void)capacity; /* A step replaces all rows. */
-    visit_optional(archive, &update->services);
-}
-
 bool
 mu_update_is_open(const struct mu_update *update)
 {
@@ -79,6 +18,38 @@ bool
 mu_update_is_in_progress(const struct mu_update_node *node)
 {
     return node->phase > MU_UPDATE_NODE_PENDING && node->phase < MU_UPDATE_NODE_DONE;
+}
+
+bool
+mu_update_has_active_node(const struct mu_update *update)
+{
+    for (uint32_t i = 0; i < update->nodes_count; i++) {
+        if (mu_update_is_in_progress(&update->nodes[i]) && !update->nodes[i].is_failed) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_update_needs_user(const struct mu_update *update)
+{
+    return update->state == MU_UPDATE_FAILED ||
+           (update->state == MU_UPDATE_PAUSED && update->baseline.is_violated);
+}
+
+struct mu_update_services
+mu_update_find_returns(const struct mu_update *update, const char *name)
+{
+    for (uint32_t i = 0; mu_update_is_open(update) && i < update->nodes_count; i++) {
+        const struct mu_update_node *node = &update->nodes[i];
+
+        if (node->phase == MU_UPDATE_NODE_FAILING_BACK && !node->is_failed &&
+            strcmp(node->name, name) == 0) {
+            return node->returns;
+        }
+    }
+    return (struct mu_update_services){0};
 }
 
 const char *
@@ -98,7 +69,7 @@ mu_update_find_mark(const struct mu_update *update, const char *name)
             return MU_UPDATE_MARK_WAITING;
         }
         if (phase == MU_UPDATE_NODE_FAILING_BACK && !node->is_failed) {
-            return node->return_mark;
+            return MU_UPDATE_MARK_DONE;
         }
         if (phase < MU_UPDATE_NODE_CATCHING_UP) {
             return MU_UPDATE_MARK_DRAINED;
@@ -185,6 +156,9 @@ mu_update_describe(const struct mu_update *update, struct mu_arena *arena)
     }
     if (update->state == MU_UPDATE_ABORTED && unfinished > 0) {
         mu_text_buffer_add(&text, ", %" PRIu32 " left unfinished", unfinished);
+    }
+    if (update->state == MU_UPDATE_PAUSED && update->baseline.is_violated) {
+        mu_text_buffer_add(&text, "; %s", update->waiting);
     }
     return text.data;
 }

@@ -9,10 +9,12 @@
  *
  * Invariants: a step applies only to the record that it was computed from. The entry that moves
  * a node to UPDATING or REBOOTING also creates and grants its job, which runs at most once.
- * Strings are never null after decoding. */
+ * Strings are never null after decoding. Members marked "extension" need MU_FEATURE_PROCEDURE; a
+ * record in which all of them are zero has the bytes of release 0.3. */
 
 #include "base/arena.h"
 #include "base/span.h"
+#include "model/update_mark.h"
 #include "wire/archive.h"
 
 enum mu_update_state {
@@ -53,14 +55,16 @@ struct mu_update_node {
     bool is_failed;      /* The node stays in its phase until a user decides. */
     const char *reason;  /* Why it has failed or is skipped, or what has not returned to it. */
     uint32_t batch;      /* The node's turn, counted from 1; 0: it has had none. */
-    uint32_t node_id;    /* Set with 'life'. */
-    uint64_t life;       /* The command's boot (mu_job_life()); 0: the command is still to run,
-                            or the probes are to be repeated. */
+    bool is_launched;    /* The command has been started, and is not to be repeated. */
+    bool must_reprobe;   /* A user has asked to repeat the probes. */
+    bool was_armed;      /* Extension. Its watchdog was armed when its drain started. */
+    uint32_t node_id;    /* Set at the launch. */
+    uint64_t life;       /* The boot of the launch, as mu_job_life(). */
     uint64_t job;        /* The job of the command; 0: none was started. */
     uint64_t reboot_job; /* The job of the reboot; 0: none was started. */
     int64_t since_ms;    /* Wall clock of the last change of 'phase' or 'is_failed'. */
     uint64_t serial;     /* The update's serial after that change. */
-    const char *return_mark; /* Its MU_UPDATE_MARK during the failback; empty: nothing returns. */
+    struct mu_update_services returns; /* What its failback moves. */
 };
 
 /* What the user has asked for. */
@@ -76,6 +80,16 @@ struct mu_update_options {
     int64_t command_timeout_ms;
     int64_t reboot_timeout_ms;
     int64_t wait_timeout_ms;
+    int64_t hold_ms; /* Extension. The pause between two batches. */
+};
+
+/* Extension. What the cluster is compared with between two batches. */
+struct mu_update_baseline {
+    int64_t since_ms;    /* Wall clock: later failures are unplanned. 0: not set yet. */
+    bool has_tolerance;
+    uint32_t tolerance;  /* The number of node failures that the cluster tolerated. */
+    bool is_met;         /* The comparison has passed since the last batch. */
+    bool is_violated;    /* The update has paused itself; 'waiting' has the cause. */
 };
 
 struct mu_update {
@@ -89,16 +103,32 @@ struct mu_update {
     const char *waiting; /* What the next step waits for. */
     struct mu_update_node *nodes; /* Before the first step, none stands for all nodes. */
     uint32_t nodes_count;
-    const char *services; /* What the current batch ran; see whatif/update_plan.h. */
+    struct mu_update_services services; /* What the current batch ran. */
+    struct mu_update_baseline baseline;
 };
 
 void mu_update_visit(struct mu_archive *archive, struct mu_update *update);
+
+/* Tells whether an encoded record has extensions. */
+bool mu_update_is_extended(struct mu_span record);
+
+/* Removes the extensions. An update that loses its hold time is paused. */
+void mu_update_downgrade(struct mu_update *update);
 
 /* Tells whether the update has been accepted, and is neither done nor aborted. */
 bool mu_update_is_open(const struct mu_update *update);
 
 /* Tells whether 'node' is between the start of its drain and the end of its failback. */
 bool mu_update_is_in_progress(const struct mu_update_node *node);
+
+/* Tells whether any node is in progress and has not failed. */
+bool mu_update_has_active_node(const struct mu_update *update);
+
+/* Tells whether the update has stopped by itself, and waits for a user. */
+bool mu_update_needs_user(const struct mu_update *update);
+
+/* Returns the services that are returning to the node 'name' now. */
+struct mu_update_services mu_update_find_returns(const struct mu_update *update, const char *name);
 
 /* Returns the value of MU_UPDATE_MARK for the node 'name', or null if it has none. */
 const char *mu_update_find_mark(const struct mu_update *update, const char *name);

@@ -110,11 +110,11 @@ node_retry(const struct mu_jobs *jobs, struct mu_update_node *node)
     if (node->phase == MU_UPDATE_NODE_REBOOTING) {
         node->phase = MU_UPDATE_NODE_UPDATED;
     } else if (node->phase == MU_UPDATE_NODE_PROBING) {
-        node->life = 0;
+        node->must_reprobe = true;
     } else if (node->phase == MU_UPDATE_NODE_UPDATING &&
                (!job || job->running + job->counts.ok == 0)) {
         node->phase = MU_UPDATE_NODE_DRAINING;
-        node->life = 0;
+        node->is_launched = false;
     }
 }
 
@@ -130,6 +130,19 @@ timeouts_replace(const struct mu_job_work *work, struct mu_update_options *optio
         options->reboot_timeout_ms = given.options.reboot_timeout_ms;
         options->wait_timeout_ms = given.options.wait_timeout_ms;
     }
+}
+
+/* A user who continues accepts what has happened, but not what a node in progress has yet to do. */
+static void
+baseline_accept(const struct mu_job_work *work, struct mu_update *next)
+{
+    struct mu_update_baseline *baseline = &next->baseline;
+
+    if (baseline->since_ms != 0 && work->entry->action != MU_UPDATE_PAUSE) {
+        baseline->since_ms = work->entry->wall_ms;
+        baseline->has_tolerance &= mu_update_has_active_node(next);
+    }
+    baseline->is_met = baseline->is_violated = false;
 }
 
 /* The first abort waits for a reboot that has been ordered; a second one does not. */
@@ -178,6 +191,7 @@ control_apply(const struct mu_job_work *work, struct mu_update *next)
         }
         node->is_failed = false;
     }
+    baseline_accept(work, next);
     return mu_job_done();
 }
 

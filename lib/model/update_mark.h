@@ -6,10 +6,11 @@
  *
  * While an update runs, each of its nodes has this transient attribute in the snapshot. If any
  * node has it, no resource moves only to balance the cluster, a resource that must move prefers
- * an updated node among nodes of equal score, and no finite preference moves a promoted role.
- *
- * During a failback, MU_UPDATE_MARK_DONE is followed by the IDs of the primitives that
- * return to the node, each after a space. */
+ * an updated node among nodes of equal score, and no finite preference moves a promoted role. */
+
+#include <stdbool.h>
+
+#include "base/vec.h"
 
 #define MU_UPDATE_MARK "#update"
 
@@ -18,5 +19,19 @@
 #define MU_UPDATE_MARK_DONE "done"       /* The node has been updated, and runs resources. */
 /* As DONE, but the update has failed: a promotion prefers a node that has not been updated. */
 #define MU_UPDATE_MARK_SUSPECT "suspect"
+
+/* During a failback, a node has one such attribute for each primitive that returns to it. The name
+ * ends with the ID of the primitive. */
+#define MU_UPDATE_MARK_RETURN "#update-return-"
+
+/* A primitive, or its promoted role, that an update moves. */
+struct mu_update_service {
+    const char *id;
+    bool is_promoted;
+};
+
+struct mu_update_services {
+    MU_VEC(struct mu_update_service) list;
+};
 
 #endif /* MU_MODEL_UPDATE_MARK_H */

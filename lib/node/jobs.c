@@ -241,7 +241,8 @@ drains_update(struct mu_core *core, struct mu_job_scene *scene)
             struct mu_instant since = position > 0 ? before[position - 1].since : core->now;
 
             core->jobs.drains[core->jobs.drains_count++] = (struct mu_core_drain){node->id, since};
-            node->is_leaving = core->now.ms - since.ms >= DRAIN_MS;
+            node->is_leaving = core->now.ms - since.ms >= DRAIN_MS ||
+                               mu_procedure_must_evict(scene->jobs, node->name, scene->wall_ms);
         }
     }
 }

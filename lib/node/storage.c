@@ -171,8 +171,8 @@ job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs, bool is_follow
     if (mu_archive_more(archive, true)) {
         mu_job_table_visit_refused(archive, jobs);
     }
-    if (mu_archive_more(archive, jobs->update.id != 0 || is_followed)) {
-        mu_update_visit(archive, &jobs->update);
+    if (mu_archive_more(archive, mu_procedure_has_record(jobs) || is_followed)) {
+        mu_procedure_visit(archive, jobs);
     }
 }
 

@@ -6,7 +6,10 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "procedure/procedure_inspect.h"
+#include "procedure/update_review.h"
 #include "replica/body.h"
+#include "replica/fence_lease.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
 #include "sched/sched.h"
@@ -24,10 +27,11 @@ static const char BUSY[] = "the cluster has actions in progress";
 
 struct stepping {
     struct mu_arena *arena;
-    const struct mu_update_step_input *input;
+    const struct mu_procedure_input *input;
     const struct mu_state *state;
     struct mu_update next;
     bool is_disruptive;
+    const struct mu_procedure_work *running; /* By node of the snapshot; null until needed. */
 };
 
 /* ---- Nodes ---------------------------------------------------------------------------- */
@@ -105,7 +109,7 @@ phase_list(const struct stepping *work, enum mu_update_phase phase)
 }
 
 struct mu_update_plan_input
-mu_update_step_list_pending(struct mu_arena *arena, const struct mu_update_step_input *input,
+mu_update_step_list_pending(struct mu_arena *arena, const struct mu_procedure_input *input,
                             const struct mu_update *update)
 {
     return phase_list(&(struct stepping){.arena = arena, .input = input, .next = *update},
@@ -126,7 +130,7 @@ is_online(const struct mu_state *state, const struct mu_update_node *node)
 static bool
 lacks_only_reboot(const struct mu_update_node *node)
 {
-    return node->life != 0 && node->reboot_job == 0 &&
+    return node->is_launched && node->reboot_job == 0 &&
            (node->phase <= MU_UPDATE_NODE_DRAINING || node->phase == MU_UPDATE_NODE_UPDATED);
 }
 
@@ -261,7 +265,13 @@ static void
 offline_await(struct stepping *work, struct mu_update_node *node)
 {
     const struct mu_jobs *jobs = &work->state->jobs;
+    const struct mu_state_node *machine = mu_state_find_node_by_name(work->state, node->name);
 
+    if (machine->state == MU_NODE_STATE_DOWN && machine->was_fenced) {
+        node_fail(work, node, "the node was fenced during the command, whose result is unknown "
+                              "until the node returns");
+        return;
+    }
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         if (jobs->runs[i].job == node->job && jobs->runs[i].stop == MU_JOB_STOP_CANCEL) {
             node_fail(work, node, "the command was cancelled while the node was offline, and its "
@@ -376,9 +386,31 @@ node_get(const struct stepping *work, const char *name)
     return node;
 }
 
-/* Returns why nothing may be done to the node 'name' now, whatever a plan would say; or null. */
+/* Returns why the node 'name' is not empty, or null. */
 static const char *
-obstacle_find(const struct stepping *work, const char *name)
+work_describe(struct stepping *work, const char *name)
+{
+    const struct mu_snapshot *snapshot = work->input->snapshot;
+    const struct mu_procedure_work *left;
+
+    if (!work->running) {
+        work->running = mu_procedure_list_work(work->arena, work->state, snapshot,
+                                               mu_sched_plan(work->arena, snapshot, MU_SCHED_STATE));
+    }
+    left = &work->running[mu_status_find_node(snapshot->status, name)];
+    if (mu_procedure_is_empty(left)) {
+        return NULL;
+    }
+    return left->resource
+               ? mu_text_make(work->arena, "resource \"%s\" is still active on node \"%s\"",
+                              left->resource, name)
+               : mu_text_make(work->arena,
+                              "job tasks are running on node \"%s\"; see \"muster job list\"", name);
+}
+
+/* Returns why nothing may be done to the node 'name' now, or null. */
+static const char *
+obstacle_find(struct stepping *work, const char *name)
 {
     const struct mu_state_node *node = mu_state_find_node_by_name(work->state, name);
 
@@ -388,11 +420,7 @@ obstacle_find(const struct stepping *work, const char *name)
     if (mu_job_scene_is_in_maintenance(work->state, node)) {
         return mu_text_make(work->arena, "node \"%s\" or the cluster is in maintenance", name);
     }
-    if (mu_update_is_drained(&work->next, name) && mu_safety_has_runs(work->state, node->id)) {
-        return mu_text_make(work->arena,
-                            "job tasks are running on node \"%s\"; see \"muster job list\"", name);
-    }
-    return NULL;
+    return mu_update_is_drained(&work->next, name) ? work_describe(work, name) : NULL;
 }
 
 /* Returns whether any of 'names' has an obstacle. Only such a node can time out, so that --skip
@@ -422,7 +450,7 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
 
     if (list.nodes_count > 0 && work->input->is_idle) {
         check = mu_update_plan_check_drain(
-            work->arena, &list, phase == MU_UPDATE_NODE_DRAINING ? work->next.services : NULL);
+            work->arena, &list, phase == MU_UPDATE_NODE_DRAINING ? &work->next.services : NULL);
     }
     /* A service that is down must not wait for an obstacle to pass. */
     if (check.state != MU_UPDATE_PLAN_FAILED &&
@@ -441,6 +469,7 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
             continue;
         }
         machine = mu_state_find_node_by_name(work->state, node->name);
+        node->is_launched = true;
         node->node_id = machine->id;
         node->life = mu_job_life(machine->boot_id);
         node->reboot_job = 0;
@@ -452,6 +481,31 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
         }
         work->is_disruptive = true;
     }
+}
+
+static bool
+is_armed(const struct mu_state *state, const char *name)
+{
+    const struct mu_state_node *node = mu_state_find_node_by_name(state, name);
+
+    return node->is_remote ? node->remote.watchdog_ms > 0
+                           : mu_fence_lease_status(node).state > MU_LEASE_UNARMED;
+}
+
+/* A new kernel can lack the watchdog's driver. Returns whether the node may go on. */
+static bool
+arming_await(struct stepping *work, struct mu_update_node *node)
+{
+    if (!node->was_armed || is_armed(work->state, node->name) ||
+        !mu_leases_make(work->arena, work->input->snapshot, work->input->facts.votes)) {
+        return true;
+    }
+    node_wait(work, node,
+              mu_text_make(work->arena,
+                           "node \"%s\" is no longer armed for self-fencing; for the cause, run "
+                           "\"muster status\"",
+                           node->name));
+    return false;
 }
 
 /* Moves the nodes in 'phase' that pass 'check' to the next phase, and returns them. One plan
@@ -478,7 +532,8 @@ phase_finish(struct stepping *work, enum mu_update_phase phase, mu_update_return
             check_obey(work, node,
                        is_late || all.state == MU_UPDATE_PLAN_FAILED
                            ? check(work->arena, list.snapshot, &node->name, 1)
-                           : all)) {
+                           : all) &&
+            arming_await(work, node)) {
             node->phase++;
             passed[list.nodes_count++] = node->name;
         }
@@ -489,20 +544,21 @@ phase_finish(struct stepping *work, enum mu_update_phase phase, mu_update_return
 static void
 failback_start(struct stepping *work, struct mu_update_plan_input list)
 {
-    const char **marks = mu_arena_new(work->arena, const char *, list.nodes_count + 1);
+    struct mu_update_services *returns =
+        mu_arena_new(work->arena, struct mu_update_services, list.nodes_count + 1);
     const char *obstacle;
 
     for (uint32_t i = 0; i < list.nodes_count; i++) {
-        marks[i] = node_get(work, list.nodes[i])->return_mark;
+        returns[i] = node_get(work, list.nodes[i])->returns;
     }
-    obstacle = mu_update_failback_find_obstacle(work->arena, &list, marks);
+    obstacle = mu_update_failback_find_obstacle(work->arena, &list, returns);
     for (uint32_t i = 0; i < list.nodes_count; i++) {
         struct mu_update_node *node = node_get(work, list.nodes[i]);
 
-        if (obstacle || !*node->return_mark) {
+        if (obstacle || node->returns.list.count == 0) {
             node->phase = MU_UPDATE_NODE_DONE;
-            node->reason = *node->return_mark ? obstacle : "";
-            node->return_mark = "";
+            node->reason = node->returns.list.count > 0 ? obstacle : "";
+            node->returns = (struct mu_update_services){0};
         }
     }
 }
@@ -517,8 +573,8 @@ failback_report(struct stepping *work, struct mu_update_plan_input list)
     for (uint32_t i = 0; i < list.nodes_count; i++) {
         struct mu_update_node *node = node_get(work, list.nodes[i]);
 
-        node->reason = mu_update_failback_describe_rest(&now, node->name, node->return_mark);
-        node->return_mark = "";
+        node->reason = mu_update_failback_describe_rest(&now, node->name, &node->returns);
+        node->returns = (struct mu_update_services){0};
     }
 }
 
@@ -588,7 +644,9 @@ batch_start(struct stepping *work)
         } else {
             node->phase = MU_UPDATE_NODE_DRAINING;
             node->batch = batch + 1;
-            node->return_mark = step.return_marks[i];
+            node->returns = step.returns[i];
+            node->was_armed |= next->baseline.since_ms != 0 && is_armed(work->state, node->name);
+            next->baseline.is_met = false;
             next->services = step.services;
             work->is_disruptive = true;
         }
@@ -597,15 +655,31 @@ batch_start(struct stepping *work)
 
 /* ---- The update ----------------------------------------------------------------------- */
 
+/* A forced start can lose the newest steps. Its generation is its time in seconds. Returns whether
+ * the update has been stopped for that reason. */
 static bool
-has_node_in_progress(const struct mu_update *update)
+force_review(struct stepping *work)
 {
-    for (uint32_t i = 0; i < update->nodes_count; i++) {
-        if (mu_update_is_in_progress(&update->nodes[i]) && !update->nodes[i].is_failed) {
-            return true;
+    static const char cause[] = "the cluster was force-started, so the command might already have "
+                                "run on a pending node; check those nodes";
+    struct mu_update *next = &work->next;
+    const int64_t forced_ms = (int64_t)mu_state_epoch_generation(work->state->epoch) * 1000;
+    const enum mu_update_state before = next->state;
+
+    if (forced_ms <= next->changed_ms || forced_ms < next->options.start_ms ||
+        forced_ms > work->state->wall_ms || before > MU_UPDATE_PAUSED) {
+        return false;
+    }
+    next->state = MU_UPDATE_PAUSED;
+    for (uint32_t i = 0; i < next->nodes_count; i++) {
+        if (is_in(&next->nodes[i], MU_UPDATE_NODE_DRAINING) ||
+            is_in(&next->nodes[i], MU_UPDATE_NODE_UPDATING)) {
+            node_fail(work, &next->nodes[i], cause);
         }
     }
-    return false;
+    next->waiting = next->state == MU_UPDATE_PAUSED ? cause : "";
+    next->baseline.is_violated = next->baseline.since_ms != 0 && next->state != before;
+    return next->state != before;
 }
 
 /* An update that was meant for the night must not start when the cluster returns at noon. */
@@ -617,7 +691,7 @@ update_start(struct stepping *work)
     if (options->start_ms > work->next.changed_ms &&
         work->state->wall_ms - options->start_ms > START_GRACE_MS) {
         work->next.state = MU_UPDATE_PAUSED;
-        work->next.waiting = "the cluster was not running at the start time";
+        work->next.waiting = "the cluster was not running, or was busy, at the start time";
     } else {
         work->next = mu_update_step_select_nodes(work->arena, work->state);
     }
@@ -646,14 +720,28 @@ update_abort(struct stepping *work)
 }
 
 static void
+update_continue(struct stepping *work)
+{
+    const bool has_pending = phase_list(work, MU_UPDATE_NODE_PENDING).nodes_count > 0;
+
+    if (!mu_update_review(work->arena, work->input, &work->next, has_pending)) {
+        return;
+    }
+    if (has_pending) {
+        batch_start(work);
+    } else {
+        work->next.state = MU_UPDATE_DONE;
+    }
+}
+
+static void
 update_advance(struct stepping *work)
 {
     struct mu_update *next = &work->next;
     const struct mu_update *old = &work->state->jobs.update;
     bool is_changed = false;
 
-    next->nodes = mu_arena_copy(work->arena, old->nodes, old->nodes_count * sizeof(*old->nodes));
-    next->waiting = "";
+    next->waiting = next->baseline.is_violated ? next->waiting : "";
     for (uint32_t i = 0; i < next->nodes_count; i++) {
         struct mu_update_node *node = &next->nodes[i];
 
@@ -671,16 +759,14 @@ update_advance(struct stepping *work)
     }
     if (next->state == MU_UPDATE_ABORTING) {
         update_abort(work);
-    } else if (has_node_in_progress(next)) {
+    } else if (mu_update_has_active_node(next)) {
         batch_return(work);
         batch_launch(work, MU_UPDATE_NODE_UPDATED);
         if (next->state != MU_UPDATE_FAILED) {
             batch_launch(work, MU_UPDATE_NODE_DRAINING);
         }
-    } else if (phase_list(work, MU_UPDATE_NODE_PENDING).nodes_count > 0) {
-        batch_start(work);
     } else {
-        next->state = MU_UPDATE_DONE;
+        update_continue(work);
     }
 }
 
@@ -696,23 +782,31 @@ mu_update_step_is_due(const struct mu_state *state)
     if (update->state == MU_UPDATE_RUNNING) {
         return update->started_ms != 0 || state->wall_ms >= update->options.start_ms;
     }
-    return update->state == MU_UPDATE_ABORTING || has_node_in_progress(update);
+    return update->state == MU_UPDATE_ABORTING || mu_update_has_active_node(update);
 }
 
-struct mu_update_step
-mu_update_step(struct mu_arena *arena, const struct mu_update_step_input *input)
+struct mu_procedure_step
+mu_update_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
-    struct stepping work = {arena, input, input->state, input->state->jobs.update, false};
-    const struct mu_span before = mu_body_encode(arena, mu_update_visit, &work.next);
+    static const struct mu_procedure_request self = {.kind = MU_PROCEDURE_UPDATE};
+    const struct mu_state *state = input->state;
+    struct stepping work = {arena, input, state, state->jobs.update, false, NULL};
+    struct mu_update *next = &work.next;
+    const struct mu_span before = mu_body_encode(arena, mu_update_visit, next);
+    const char *conflict = mu_procedure_find_conflict(&state->jobs, &self, state->wall_ms, arena);
     struct mu_span after;
 
-    if (!mu_update_step_is_due(input->state)) {
-        return (struct mu_update_step){0};
+    next->nodes = mu_arena_copy(arena, next->nodes, next->nodes_count * sizeof(*next->nodes));
+    if (conflict && next->state != MU_UPDATE_ABORTING) {
+        next->waiting = conflict;
+    } else if (!force_review(&work)) {
+        (next->started_ms == 0 ? update_start : update_advance)(&work);
     }
-    (work.next.started_ms == 0 ? update_start : update_advance)(&work);
-    after = mu_body_encode(arena, mu_update_visit, &work.next);
+    after = mu_body_encode(arena, mu_update_visit, next);
     if (after.size == before.size && memcmp(after.data, before.data, after.size) == 0) {
-        return (struct mu_update_step){0};
+        return (struct mu_procedure_step){0};
     }
-    return (struct mu_update_step){after, work.is_disruptive};
+    return (struct mu_procedure_step){
+        .entry = {.type = MU_JOB_ENTRY_UPDATE, .action = MU_UPDATE_STEP, .update = after},
+        .is_disruptive = work.is_disruptive};
 }

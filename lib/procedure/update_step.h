@@ -8,34 +8,22 @@
  * each start only while the cluster is idle and tolerates the absence of that batch. Every phase
  * has a timeout, which starts again when the cluster regains quorum. */
 
-#include "replica/state.h"
+#include "procedure/procedure_step.h"
 #include "whatif/update_plan.h"
-
-struct mu_update_step_input {
-    const struct mu_state *state;
-    const struct mu_snapshot *snapshot; /* Of 'state'. */
-    struct mu_audit_facts facts;        /* The votes and the failed drills count. */
-    bool is_idle;                       /* As mu_core_is_idle(). */
-};
-
-struct mu_update_step {
-    struct mu_span record; /* For an entry with MU_UPDATE_STEP; empty: nothing changes. */
-    bool is_disruptive;    /* Starts a drain, command or reboot: void if the state has changed. */
-};
 
 /* Tells cheaply whether mu_update_step() might find something to do. */
 bool mu_update_step_is_due(const struct mu_state *state);
 
-/* The result is on 'arena'. */
-struct mu_update_step mu_update_step(struct mu_arena *arena,
-                                     const struct mu_update_step_input *input);
+/* Requires mu_update_step_is_due(). The result is on 'arena'. */
+struct mu_procedure_step mu_update_step(struct mu_arena *arena,
+                                        const struct mu_procedure_input *input);
 
 /* Returns the update of 'state' as its first step leaves it: each node is pending or skipped. */
 struct mu_update mu_update_step_select_nodes(struct mu_arena *arena, const struct mu_state *state);
 
 /* Returns the planner's input for the pending nodes of 'update'. */
 struct mu_update_plan_input mu_update_step_list_pending(struct mu_arena *arena,
-                                                        const struct mu_update_step_input *input,
+                                                        const struct mu_procedure_input *input,
                                                         const struct mu_update *update);
 
 #endif /* MU_PROCEDURE_UPDATE_STEP_H */

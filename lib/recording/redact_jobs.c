@@ -41,6 +41,9 @@ mask_entry(struct mu_redaction *redaction, struct mu_job_entry *entry)
 {
     struct mu_update update = {0};
 
+    if (entry->type == MU_JOB_ENTRY_PROCEDURE) {
+        return; /* It has only names and numbers. */
+    }
     if (mu_body_decode(&redaction->scratch, entry->update, mu_update_visit, &update)) {
         mask_update(redaction, &update);
         entry->update = mu_body_encode(&redaction->scratch, mu_update_visit, &update);

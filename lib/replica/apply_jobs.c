@@ -114,6 +114,7 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
     case MU_JOB_ENTRY_GIVE_UP:
     case MU_JOB_ENTRY_FORGET:
     case MU_JOB_ENTRY_UPDATE:
+    case MU_JOB_ENTRY_PROCEDURE:
         return 0;
     case MU_JOB_ENTRY_TYPES_COUNT:
         break;
@@ -197,12 +198,29 @@ reporter_find(const struct mu_apply *apply, const struct mu_job_entry *entry)
     return node && node->is_remote ? node->id : apply->sender_id;
 }
 
+/* A member of release 0.3 that has joined since the message was sent cannot decode it, so it must
+ * not change the state of any other. Such an entry is always sent alone. */
+static bool
+gated_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
+{
+    if (body->entries_count == 0 || !mu_procedure_is_gated(body->entries) ||
+        mu_state_level(apply->state) >= MU_FEATURE_PROCEDURE) {
+        return false;
+    }
+    mu_apply_answer(apply, body->entries->request, -EAGAIN,
+                    "a node with an earlier release has joined during the request; try again");
+    return true;
+}
+
 void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
     struct mu_state *state = apply->state;
     size_t size_waiting = waiting_size(state);
 
+    if (gated_refuse(apply, body)) {
+        return;
+    }
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3 && has_options(body)) {
         level_refuse(apply, body);
         return;
@@ -325,21 +343,37 @@ leaving_release(struct mu_apply *apply)
     }
 }
 
+/* Tells whether node 'index' has run its command, and has now failed or left standby before the
+ * phase PROBING. */
+static bool
+misses_probes(const struct mu_update *old, const struct mu_update *update, uint32_t index)
+{
+    const struct mu_update_node *node = &update->nodes[index];
+    const struct mu_update_node *before =
+        old->id == update->id && index < old->nodes_count ? &old->nodes[index] : NULL;
+
+    return before && before->job != 0 && mu_update_is_in_progress(before) &&
+           before->phase < MU_UPDATE_NODE_PROBING &&
+           ((node->is_failed && !before->is_failed) || !mu_update_is_drained(update, node->name));
+}
+
 /* The command of an update can start a clustered service, as a package's script does. A node that
  * has rebooted is probed anyway. */
 static void
-update_reprobe(struct mu_apply *apply, uint64_t serial)
+update_reprobe(struct mu_apply *apply, const struct mu_update *old)
 {
     const struct mu_update *update = &apply->state->jobs.update;
 
-    for (uint32_t i = 0; update->serial > serial && i < update->nodes_count; i++) {
+    for (uint32_t i = 0; update->serial > old->serial && i < update->nodes_count; i++) {
         const struct mu_update_node *node = &update->nodes[i];
-        struct mu_state_node *machine =
-            node->serial > serial && node->phase == MU_UPDATE_NODE_PROBING && !node->is_failed
-                ? mu_state_get_node(apply->state, node->node_id)
-                : NULL;
+        struct mu_state_node *machine = mu_state_get_node(apply->state, node->node_id);
+        const bool is_probing = node->serial > old->serial &&
+                                node->phase == MU_UPDATE_NODE_PROBING && !node->is_failed &&
+                                (node->must_reprobe || update->options.reboot.size == 0);
 
-        if (machine && (node->life == 0 || update->options.reboot.size == 0)) {
+        if (machine && (is_probing || (machine->state == MU_NODE_STATE_ACTIVE &&
+                                       misses_probes(old, update, i) &&
+                                       mu_state_level(apply->state) >= MU_FEATURE_PROCEDURE))) {
             mu_apply_node_refresh(apply, machine);
         }
     }
@@ -379,7 +413,7 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     struct mu_job_finishes finishes = {0};
     struct batch batch = {0};
     struct mu_outcome *applied;
-    const uint64_t update_serial = state->jobs.update.serial;
+    const struct mu_update old_update = state->jobs.update;
 
     proposed_drop(state);
     state->jobs.decided++;
@@ -398,8 +432,8 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     applied = mu_apply_add(apply, MU_OUTCOME_JOBS_APPLIED);
     applied->index = state->jobs.decided;
     applied->finished = finishes.first;
-    update_announce(apply, update_serial);
-    update_reprobe(apply, update_serial);
+    update_announce(apply, old_update.serial);
+    update_reprobe(apply, &old_update);
     leaving_release(apply);
     mu_apply_jobs_propose(apply);
 }
@@ -443,6 +477,55 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         (void)mu_job_table_apply(jobs, arena, scratch, batch.epoch,
                             &batch.body.entries[i]);
+    }
+}
+
+/* A request that needs the feature becomes one about job 0, which is refused. */
+static void
+gated_downgrade(const struct mu_apply *apply, struct mu_job_entry *entry)
+{
+    struct mu_update update = {0};
+
+    if (!mu_procedure_is_gated(entry)) {
+        return;
+    }
+    if (entry->action == MU_UPDATE_STEP &&
+        mu_body_decode(apply->scratch, entry->update, mu_update_visit, &update)) {
+        mu_update_downgrade(&update);
+        entry->update = mu_body_encode(apply->scratch, mu_update_visit, &update);
+    } else {
+        entry->type = MU_JOB_ENTRY_WORD;
+    }
+}
+
+void
+mu_apply_procedures_downgrade(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct batch batch = {0};
+
+    if (mu_state_level(state) >= MU_FEATURE_PROCEDURE) {
+        return;
+    }
+    state->jobs.procedures = (struct mu_procedures){0};
+    mu_update_downgrade(&state->jobs.update);
+    for (uint32_t i = 0; i < state->job_entries_count; i++) {
+        struct mu_state_job_entry *waiting = &state->job_entries[i];
+        struct mu_job_entry entry = {0};
+
+        if (mu_body_decode(apply->scratch, waiting->bytes, mu_job_entry_visit, &entry) &&
+            mu_procedure_is_gated(&entry)) {
+            gated_downgrade(apply, &entry);
+            waiting->type = entry.type;
+            waiting->bytes = mu_body_encode(state->arena, mu_job_entry_visit, &entry);
+        }
+    }
+    if (state->proposal.is_present && state->proposal.is_jobs &&
+        mu_body_decode(apply->scratch, state->proposal.job_batch, batch_visit, &batch)) {
+        for (uint32_t i = 0; i < batch.body.entries_count; i++) {
+            gated_downgrade(apply, &batch.body.entries[i]);
+        }
+        state->proposal.job_batch = mu_body_encode(state->arena, batch_visit, &batch);
     }
 }
 

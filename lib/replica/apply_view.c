@@ -337,6 +337,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         others_doubt(state);
     }
     level_settle(state);
+    mu_apply_procedures_downgrade(apply);
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         mu_apply_jobs_downgrade(apply);
     }

@@ -461,17 +461,30 @@ is_deserted(const struct making *making, const struct mu_job_run *run, const cha
     return is_gone;
 }
 
-/* The command of an update can take its node out of the cluster for a while. No other node waits
- * to run it, so only a fencing or a new boot proves its loss. */
+/* The command of an update can take its node out of the cluster, and outlives a fencing without a
+ * reset. No other node waits to run it, so on a member only a new boot proves its loss, even after
+ * a cancellation. A remote node kills a run that the table has lost. */
 static bool
 is_run_over(const struct mu_state *state, const struct mu_job_run *run)
 {
     const struct mu_state_node *node = mu_state_find_node(state, run->node_id);
+    const struct mu_update *update = &state->jobs.update;
 
-    return mu_job_scene_is_over(state, run->node_id, run->life) &&
-           (!node || node->was_fenced ||
-            (*node->boot_id && mu_job_life(node->boot_id) != run->life) ||
-            !mu_update_is_command(&state->jobs.update, run->job));
+    if (!mu_job_scene_is_over(state, run->node_id, run->life)) {
+        return false;
+    }
+    if (!node || (*node->boot_id && mu_job_life(node->boot_id) != run->life)) {
+        return true;
+    }
+    if (node->is_remote) {
+        return node->was_fenced || !mu_update_is_command(update, run->job);
+    }
+    for (uint32_t i = 0; i < update->nodes_count; i++) {
+        if (update->nodes[i].job == run->job) {
+            return false;
+        }
+    }
+    return true;
 }
 
 uint32_t

@@ -606,7 +606,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
             visit_fence_lease(archive, &state->fences[i]);
         }
         visit_remotes(archive, state);
-        mu_update_visit(archive, &state->jobs.update);
+        mu_procedure_visit(archive, &state->jobs);
     }
     /* A state without members has no level, and can be a recording of release 0.3. */
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_WRITERS)) {

@@ -322,13 +322,20 @@ is_written_off(const struct mu_state *state, const struct mu_state_node *node)
                            : state->config->options.shutdown_lock;
 }
 
-/* The mark of a cluster update is derived, so that it outlives a reboot and no client can set or
- * remove it. */
+static int
+pair_cmp(const void *a, const void *b)
+{
+    return strcmp(((const struct mu_pair *)a)->name, ((const struct mu_pair *)b)->name);
+}
+
+/* The marks of a cluster update are derived, so that they outlive a reboot and no client can set or
+ * remove them. */
 static void
 attributes_fill(const struct mu_state *state, const struct mu_state_node *from,
                 struct mu_arena *arena, struct mu_status_node *to)
 {
     const char *mark = mu_update_find_mark(&state->jobs.update, from->name);
+    struct mu_update_services returns;
     struct mu_pair *pairs;
 
     if (!mark && !mu_state_get_attribute(from, MU_UPDATE_MARK)) {
@@ -336,19 +343,25 @@ attributes_fill(const struct mu_state *state, const struct mu_state_node *from,
         to->attributes_count = from->attributes_count;
         return;
     }
-    to->attributes = pairs = mu_arena_new(arena, struct mu_pair, from->attributes_count + 1);
-    for (uint32_t i = 0; i <= from->attributes_count; i++) {
-        const int order =
-            i < from->attributes_count ? strcmp(from->attributes[i].name, MU_UPDATE_MARK) : 0;
+    returns = mu_update_find_returns(&state->jobs.update, from->name);
+    to->attributes = pairs =
+        mu_arena_new(arena, struct mu_pair, from->attributes_count + returns.list.count + 1);
+    for (uint32_t i = 0; i < from->attributes_count; i++) {
+        const char *name = from->attributes[i].name;
 
-        if (mark && order >= 0) {
-            pairs[to->attributes_count++] = (struct mu_pair){MU_UPDATE_MARK, mark};
-            mark = NULL;
-        }
-        if (order != 0) {
+        if (strcmp(name, MU_UPDATE_MARK) != 0 &&
+            strncmp(name, MU_UPDATE_MARK_RETURN, strlen(MU_UPDATE_MARK_RETURN)) != 0) {
             pairs[to->attributes_count++] = from->attributes[i];
         }
     }
+    if (mark) {
+        pairs[to->attributes_count++] = (struct mu_pair){MU_UPDATE_MARK, mark};
+    }
+    for (size_t i = 0; i < returns.list.count; i++) {
+        pairs[to->attributes_count++] = (struct mu_pair){
+            mu_text_make(arena, MU_UPDATE_MARK_RETURN "%s", returns.list.items[i].id), "true"};
+    }
+    qsort(pairs, to->attributes_count, sizeof(*pairs), pair_cmp);
 }
 
 /* The successor's own history is no evidence: a stop or a fencing erases its promotion. */

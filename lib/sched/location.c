@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "model/names.h"
+#include "model/update_mark.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
@@ -579,18 +580,35 @@ stickiness_apply(struct mu_sched *sched, struct mu_sched_resource *resource)
 
 /* The score cancels the stickiness on the temporary node, and restores that on 'node'. */
 static void
-failback_apply(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+failback_apply(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
+               const char *id)
 {
     int32_t score = resource->stickiness > 0 ? 2 * resource->stickiness + 1 : 1;
 
     for (uint32_t i = 0; i < resource->children_count; i++) {
-        failback_apply(sched, resource->children[i], node);
+        failback_apply(sched, resource->children[i], node, id);
     }
     if (resource->is_managed && score < MU_SCORE_INFINITY &&
         resource->scores[node] != MU_SCORE_ABSENT &&
-        mu_names_is_among(resource->id, sched->nodes[node].returning)) {
+        strcmp(resource->id, id) == 0) {
         mu_score_give(sched, resource, node, score,
                       &(struct mu_plan_reason){.kind = MU_REASON_FAILBACK});
+    }
+}
+
+static void
+failbacks_apply(struct mu_sched *sched, uint32_t node)
+{
+    const struct mu_status_node *status = sched->nodes[node].status;
+    const size_t length = strlen(MU_UPDATE_MARK_RETURN);
+
+    for (uint32_t i = 0; sched->nodes[node].is_updated && i < status->attributes_count; i++) {
+        const char *name = status->attributes[i].name;
+        const bool is_return = strncmp(name, MU_UPDATE_MARK_RETURN, length) == 0;
+
+        for (size_t k = 0; is_return && k < sched->top.count; k++) {
+            failback_apply(sched, sched->top.items[k], node, name + length);
+        }
     }
 }
 
@@ -670,9 +688,7 @@ mu_location_apply(struct mu_sched *sched)
         stickiness_apply(sched, sched->top.items[i]);
     }
     for (uint32_t node = 0; node < sched->nodes_count; node++) {
-        for (size_t i = 0; sched->nodes[node].returning && i < sched->top.count; i++) {
-            failback_apply(sched, sched->top.items[i], node);
-        }
+        failbacks_apply(sched, node);
         if (sched->failcounts[node].count > 0) {
             *mu_vec_add(sched->arena, &failed) = node;
         }

@@ -195,7 +195,6 @@ mu_node_state_read_modes(struct mu_sched *sched, struct mu_sched_node *node)
     sched->is_updating |= mark != NULL;
     node->is_updated = mark && strncmp(mark, MU_UPDATE_MARK_DONE, strlen(MU_UPDATE_MARK_DONE)) == 0;
     node->is_suspect = mark && strcmp(mark, MU_UPDATE_MARK_SUSPECT) == 0;
-    node->returning = node->is_updated ? strchr(mark, ' ') : NULL;
     node->is_standby = attribute_is_true(sched, node->index, "standby") ||
                        (mark && strcmp(mark, MU_UPDATE_MARK_DRAINED) == 0);
     node->is_in_maintenance = attribute_is_true(sched, node->index, "maintenance");

@@ -468,7 +468,6 @@ struct mu_sched_resource {
 };
 
 struct mu_sched_node {
-    const char *returning; /* The IDs of the resources that an update returns here, or null. */
     uint32_t index;
     const struct mu_status_node *status;
     const struct mu_config_node *config; /* Null: only the status knows it. */

@@ -24,7 +24,8 @@ static size_t
 prefix_length(const char *text, size_t length)
 {
     static const char *const prefixes[] = {"fail-count-", "last-failure-", "master-", MU_DRAIN_MARK,
-                                           MU_DRAIN_MARK_DEMOTED, MU_DRAIN_MARK_REPLACED};
+                                           MU_DRAIN_MARK_DEMOTED, MU_DRAIN_MARK_REPLACED,
+                                           MU_UPDATE_MARK_RETURN};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) &&
@@ -198,8 +199,6 @@ status_clean(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena
         json_decref(clean);
         if (name && is_hidden_attribute(view, name, strlen(name))) {
             mu_doc_remove(one);
-        } else if (value && !view->is_reader && strcmp(name, MU_UPDATE_MARK) == 0) {
-            mu_doc_set(one, "value", mu_arena_strndup(arena, value, strcspn(value, " ")));
         } else if (value && is_sentence(NULL, value)) {
             const char *masked = mu_secret_values_mask(arena, &view->secrets, value);
 
@@ -290,6 +289,7 @@ message_clean(const struct mu_acl_view *view, json_t *object)
     if (json_is_string(json_object_get(object, "message")) &&
         !mu_text_equal_or_null(by, view->user.name)) {
         (void)json_object_set_new(object, "message", json_string(""));
+        (void)json_object_del(object, "balance");
     }
     if (message && mu_text_equal_or_null(kind, MU_NOTES_KIND_CONFIGURATION)) {
         (void)json_object_set_new(object, "text",

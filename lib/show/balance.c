@@ -16,6 +16,41 @@ text_of(const json_t *object, const char *key)
     return text ? text : "";
 }
 
+static struct mu_balance_end
+end_read(const json_t *json, struct mu_arena *arena)
+{
+    return (struct mu_balance_end){
+        mu_arena_strdup(arena, text_of(json, "node")),
+        (int16_t)json_integer_value(json_object_get(json, "percent")),
+        (int16_t)json_integer_value(json_object_get(json, "expected_percent"))};
+}
+
+struct mu_balance_change
+mu_show_balance_read_change(const json_t *json, struct mu_arena *arena)
+{
+    const json_t *members = json_object_get(json, "resources");
+    struct mu_balance_move move = {0};
+
+    if (json_array_size(members) == 0) {
+        return (struct mu_balance_change){
+            .action = json_object_get(json, "pause") ? MU_BALANCE_PAUSE : MU_BALANCE_WAIT};
+    }
+    move.members = mu_arena_new(arena, const char *, json_array_size(members));
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const char *id = json_string_value(json_array_get(members, i));
+
+        move.members[move.members_count++] = mu_arena_strdup(arena, id ? id : "");
+    }
+    move.resource = move.members[0];
+    move.metric = strcmp(text_of(json, "metric"), mu_balance_need_name(MU_BALANCE_CPU)) == 0
+                      ? MU_BALANCE_CPU
+                      : MU_BALANCE_MEMORY;
+    move.from = end_read(json_object_get(json, "from"), arena);
+    move.to = end_read(json_object_get(json, "to"), arena);
+    move.is_live = json_is_true(json_object_get(json, "live"));
+    return (struct mu_balance_change){MU_BALANCE_MOVE, move};
+}
+
 struct mu_balance_history
 mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
 {
@@ -25,14 +60,17 @@ mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
 
     json_array_foreach(json_object_get(revisions, "revisions"), i, one)
     {
-        struct mu_balance_revision revision = {.name = text_of(one, "revision"),
-                                               .user = text_of(one, "by"),
-                                               .message = text_of(one, "message")};
+        const enum mu_writer_kind writer = mu_writers_parse(text_of(one, "writer"));
+        struct mu_balance_revision revision = {
+            .name = text_of(one, "revision"),
+            .user = text_of(one, "by"),
+            .legacy_message = writer == MU_WRITER_UNKNOWN ? text_of(one, "message") : NULL,
+            .change = mu_show_balance_read_change(json_object_get(one, "balance"), arena)};
 
         if (mu_time_parse(text_of(one, "at"), &revision.wall_ms) < 0) {
             revision.wall_ms = 0;
         }
-        if (mu_writers_parse(text_of(one, "writer")) != MU_WRITER_AGENT) {
+        if (writer != MU_WRITER_AGENT) {
             mu_balance_record_add(arena, &history, &revision);
         }
     }
@@ -76,21 +114,34 @@ end_build(const struct mu_balance_end *end)
                      "expected_percent", end->after);
 }
 
+json_t *
+mu_show_balance_change(const struct mu_balance_change *change)
+{
+    const struct mu_balance_move *move = &change->move;
+    json_t *members;
+
+    if (change->action != MU_BALANCE_MOVE) {
+        return json_pack("{s:b}", "pause", true);
+    }
+    members = json_array();
+    for (uint32_t i = 0; i < move->members_count; i++) {
+        (void)json_array_append_new(members, json_string(move->members[i]));
+    }
+    return json_pack("{s:s, s:o, s:o, s:o, s:s, s:b, s:i}", "resource", move->resource, "resources",
+                     members, "from", end_build(&move->from), "to", end_build(&move->to), "metric",
+                     mu_balance_need_name(move->metric), "live", move->is_live, "gain",
+                     mu_balance_gain(move));
+}
+
 static json_t *
 move_build(const struct mu_balance *balance, const struct mu_balance_move *move,
            struct mu_arena *arena)
 {
-    json_t *members = json_array();
+    json_t *json = mu_show_balance_change(&(struct mu_balance_change){MU_BALANCE_MOVE, *move});
 
-    for (const char *at = move->members; *at; at += *at == ',') {
-        (void)json_array_append_new(members, json_stringn(at, strcspn(at, ",")));
-        at += strcspn(at, ",");
-    }
-    return json_pack("{s:s, s:o, s:o, s:o, s:s, s:b, s:i, s:s}", "resource", move->resource,
-                     "resources", members, "from", end_build(&move->from), "to",
-                     end_build(&move->to), "metric", mu_balance_need_name(move->metric), "live",
-                     move->is_live, "gain", mu_balance_gain(move), "reason",
-                     mu_show_balance_reason(balance, move, arena));
+    (void)json_object_set_new(json, "reason",
+                              json_string(mu_show_balance_reason(balance, move, arena)));
+    return json;
 }
 
 static json_t *

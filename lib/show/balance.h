@@ -8,6 +8,10 @@
 
 #include "whatif/balance.h"
 
+/* Convert a change to a new object and back. Null, or an invalid object, is MU_BALANCE_WAIT. */
+json_t *mu_show_balance_change(const struct mu_balance_change *change);
+struct mu_balance_change mu_show_balance_read_change(const json_t *json, struct mu_arena *arena);
+
 /* Reads the earlier moves from the response to the request "revisions", onto 'arena'. */
 struct mu_balance_history mu_show_balance_history(const json_t *revisions, struct mu_arena *arena);
 

@@ -1203,7 +1203,16 @@ static void
 add_update(struct report *report)
 {
     const struct mu_update *update = &report->sight->state->jobs.update;
+    const struct mu_procedure other =
+        mu_procedure_find(&report->sight->state->jobs, report->sight->state->wall_ms);
 
+    if (other.kind > MU_PROCEDURE_UPDATE) {
+        add(report, &(struct mu_diagnostic){.severity = MU_SEVERITY_NOTICE,
+                                            .code = MU_CODE_PROCEDURE,
+                                            .message = mu_procedure_describe(&other, report->arena),
+                                            .detail = "other planned work waits until it has finished",
+                                            .since_ms = other.started_ms});
+    }
     if (mu_update_is_open(update)) {
         const struct mu_diagnostic problem = mu_show_update_problem(update, report->arena);
 
@@ -1381,7 +1390,7 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
         }
     }
     stand->hazards = hazards;
-    if (update->state == MU_UPDATE_FAILED) {
+    if (mu_update_needs_user(update)) {
         hazards[stand->hazards_count++] = mu_show_update_problem(update, report->arena);
     }
     for (size_t i = 0; i < devices_count; i++) {

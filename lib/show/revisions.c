@@ -8,6 +8,8 @@
 #include "doc/doc.h"
 #include "doc/doc_cut.h"
 #include "model/objects.h"
+#include "procedure/procedure_inspect.h"
+#include "show/balance.h"
 #include "show/show.h"
 
 static const char *
@@ -23,6 +25,7 @@ static json_t *
 revision_build(const struct mu_state *state, const struct mu_revision *revision)
 {
     const struct mu_revision_author *author = &revision->author;
+    const struct mu_procedure_change *change = mu_procedure_find_change(state, revision);
     struct mu_arena arena;
     char text[64];
     json_t *json;
@@ -37,6 +40,9 @@ revision_build(const struct mu_state *state, const struct mu_revision *revision)
                      mu_revision_has_content(state, revision) ? 1 : 0, "writer",
                      mu_writers_name(mu_revision_writer(author)));
     mu_arena_done(&arena);
+    if (change) {
+        (void)json_object_set_new(json, "balance", mu_show_balance_change(&change->balance));
+    }
     return json;
 }
 

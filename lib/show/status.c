@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "procedure/procedure_inspect.h"
 #include "show/show.h"
 
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #include "show/job_status.h"
 #include "show/remote.h"
 #include "show/self_fencing.h"
+#include "show/update.h"
 #include "whatif/verdict.h"
 
 struct build {
@@ -24,6 +26,7 @@ struct build {
     struct mu_arena *arena;
     struct mu_history_index *histories;
     uint32_t *listed_for; /* By node: the last call of places_build() that has listed it. */
+    const struct mu_procedure_work *work; /* By node. */
     bool is_paused;       /* The fencing of remote nodes. */
     json_t *down; /* See show/health.h. */
     const struct mu_leases *leases; /* Null: self-fencing is off. */
@@ -326,11 +329,15 @@ nodes_build(const struct build *build)
         const struct mu_status *status = sight->snapshot->status;
 
         for (uint32_t i = 0; i < status->nodes_count; i++) {
-            (void)json_array_append_new(
-                nodes, node_build(build,
-                                  mu_state_find_node_by_name(sight->state,
-                                                             status->nodes[i].name),
-                                  i));
+            json_t *entry =
+                node_build(build, mu_state_find_node_by_name(sight->state, status->nodes[i].name), i);
+
+            if (json_is_true(json_object_get(entry, "online"))) {
+                (void)json_object_set_new(entry, "tasks", json_integer(build->work[i].tasks_count));
+                (void)json_object_set_new(entry, "empty",
+                                          json_boolean(mu_procedure_is_empty(&build->work[i])));
+            }
+            (void)json_array_append_new(nodes, entry);
         }
         return nodes;
     }
@@ -624,6 +631,7 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
 
     if (sight->snapshot) {
         mu_tree_make(&build.tree, scratch, sight->snapshot, sight->plan);
+        build.work = mu_procedure_list_work(scratch, sight->state, sight->snapshot, sight->plan);
         build.listed_for =
             mu_arena_new(scratch, uint32_t, (size_t)sight->snapshot->status->nodes_count + 1);
         /* What is active more than once is listed in the order of the nodes. */
@@ -648,12 +656,13 @@ mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down(sight, &build.tree, scratch);
     held_mark_unknown(&build.tree);
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "now",
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "now",
                      mu_show_time(sight->wall_ms), "health",
                      health_of(&build, is_degraded), "down", build.down, "cluster",
                      cluster_build(sight, build.leases, scratch), "nodes",
                      nodes_build(&build), "resources", resources_build(&build), "problems",
                      problems, "fencing", mu_show_fencing(sight, scratch), "overrides",
                      mu_show_overrides(sight, scratch), "jobs", mu_job_status_count(sight),
-                     "schedules", mu_job_status_list_schedules(sight, scratch));
+                     "schedules", mu_job_status_list_schedules(sight, scratch), "procedure",
+                     sight->state ? mu_show_procedure(sight->state, scratch) : NULL);
 }

@@ -61,6 +61,20 @@ mu_show_update(const struct mu_update *update, struct mu_arena *scratch)
                      nodes);
 }
 
+json_t *
+mu_show_procedure(const struct mu_state *state, struct mu_arena *scratch)
+{
+    const struct mu_procedure procedure = mu_procedure_find(&state->jobs, state->wall_ms);
+
+    return procedure.kind == MU_PROCEDURE_NONE
+               ? NULL
+               : json_pack("{s:s, s:s?, s:s, s:o, s:o}", "kind", mu_procedure_kind_name(procedure.kind),
+                           "node", line_make(scratch, procedure.node), "text",
+                           mu_procedure_describe(&procedure, scratch), "since",
+                           mu_show_time(procedure.started_ms), "until",
+                           mu_show_time(procedure.until_ms));
+}
+
 static json_t *
 command_make(struct mu_span bytes, struct mu_arena *scratch)
 {
@@ -91,7 +105,7 @@ mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena)
 {
     const char *remedy = remedy_find(update);
     struct mu_diagnostic problem = {
-        .severity = MU_SEVERITY_NOTICE,
+        .severity = mu_update_needs_user(update) ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE,
         .code = MU_CODE_UPDATE,
         .object = "update",
         .message = mu_update_describe(update, arena),
@@ -100,7 +114,6 @@ mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena)
 
     for (uint32_t i = 0; update->state == MU_UPDATE_FAILED && i < update->nodes_count; i++) {
         if (update->nodes[i].is_failed) {
-            problem.severity = MU_SEVERITY_WARNING;
             problem.node = update->nodes[i].name;
             problem.message = mu_update_describe_node(update, &update->nodes[i], arena);
             break;

@@ -8,6 +8,7 @@
 
 #include "base/diagnostic.h"
 #include "job/update.h"
+#include "replica/state.h"
 
 /* Returns a new object: the answer to the request "update" of muster-api(7). */
 json_t *mu_show_update(const struct mu_update *update, struct mu_arena *scratch);
@@ -18,5 +19,8 @@ void mu_show_update_add_commands(json_t *answer, const struct mu_update *update,
 
 /* Returns the entry that the status has while 'update' is open, on 'arena'. */
 struct mu_diagnostic mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena);
+
+/* Returns a new object for the field "procedure" of the status, or null if none is in progress. */
+json_t *mu_show_procedure(const struct mu_state *state, struct mu_arena *scratch);
 
 #endif /* MU_SHOW_UPDATE_H */

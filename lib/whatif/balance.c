@@ -39,7 +39,7 @@ struct unit {
     uint32_t from;
     enum mu_balance_metric metric;
     int64_t use[MU_BALANCE_METRICS_COUNT];
-    const char *members;
+    MU_VEC(const char *) members;
     const char *unmeasured; /* A primitive whose usage is unknown, or null. */
     bool is_live;
 };
@@ -290,9 +290,11 @@ member_add(const struct search *search, struct unit *unit, uint32_t top)
 {
     const struct mu_balance_scene *scene = &search->scene;
 
+    if (unit->members.count == 0) {
+        *mu_vec_add(scene->arena, &unit->members) = scene->snapshot->config->resources[unit->lead].id;
+    }
     if (top != unit->lead) {
-        unit->members = mu_text_make(scene->arena, "%s,%s", unit->members,
-                                     scene->snapshot->config->resources[top].id);
+        *mu_vec_add(scene->arena, &unit->members) = scene->snapshot->config->resources[top].id;
     }
     unit->is_live = unit->is_live && mu_balance_is_live(scene, top);
     for (uint32_t i = 0; i < scene->plan->before_count; i++) {
@@ -321,7 +323,6 @@ unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric met
     struct unit unit = {.lead = lead,
                         .from = search->scene.node[lead],
                         .metric = metric,
-                        .members = config->resources[lead].id,
                         .is_live = true};
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
@@ -351,7 +352,8 @@ move_estimate(const struct search *search, const struct unit *unit, uint32_t to)
 
     return (struct mu_balance_move){
         .resource = search->scene.snapshot->config->resources[unit->lead].id,
-        .members = unit->members,
+        .members = unit->members.items,
+        .members_count = (uint32_t)unit->members.count,
         .metric = metric,
         .from = {.node = search->nodes[unit->from].name,
                  .before = percent_with(source, metric, 0),

@@ -45,6 +45,7 @@ struct mu_balance_input {
     struct mu_audit_facts facts;
     struct mu_loads loads;
     struct mu_balance_history history;
+    const char *procedure; /* Describes another procedure that is in progress; or null. */
     uint32_t moves_max; /* 0: all that help. */
 };
 

@@ -9,8 +9,6 @@
 
 #include "whatif/balance.h"
 
-enum mu_balance_action { MU_BALANCE_WAIT, MU_BALANCE_MOVE, MU_BALANCE_PAUSE };
-
 struct mu_balance_step {
     enum mu_balance_action action; /* For the coordinator. */
     const struct mu_balance_move *move;

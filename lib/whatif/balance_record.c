@@ -29,26 +29,36 @@ mu_balance_gain(const struct mu_balance_move *move)
 bool
 mu_balance_has_member(const struct mu_balance_move *move, const char *id)
 {
-    for (const char *at = move->members; *at; at += *at == ',') {
-        size_t length = strcspn(at, ",");
-
-        if (length == strlen(id) && strncmp(at, id, length) == 0) {
+    for (uint32_t i = 0; i < move->members_count; i++) {
+        if (strcmp(move->members[i], id) == 0) {
             return true;
         }
-        at += length;
     }
     return false;
+}
+
+const char *
+mu_balance_format_members(struct mu_arena *arena, const struct mu_balance_move *move)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    for (uint32_t i = 0; i < move->members_count; i++) {
+        mu_text_buffer_add(&text, "%s%s", i > 0 ? "," : "", move->members[i]);
+    }
+    return text.data ? text.data : "";
 }
 
 const char *
 mu_balance_record_move(struct mu_arena *arena, const struct mu_balance_move *move)
 {
     const char *metric = mu_balance_metric_name(move->metric);
+    const char *members = mu_balance_format_members(arena, move);
 
     return mu_text_make(arena,
                         MOVE_PREFIX "%s from %s (%s %d%%, expected %d%%) to %s (%s %d%%, "
                                     "expected %d%%) by %s",
-                        strlen(move->members) > MEMBERS_SIZE_MAX ? move->resource : move->members,
+                        strlen(members) > MEMBERS_SIZE_MAX ? move->resource : members,
                         move->from.node, metric, move->from.before, move->from.after,
                         move->to.node, metric, move->to.before, move->to.after,
                         move->is_live ? "live migration" : "stop and start");
@@ -109,13 +119,18 @@ static bool
 move_read(struct mu_arena *arena, const char *message, struct mu_balance_move *move)
 {
     struct reader reader = {.arena = arena};
+    struct reader members = reader;
 
     if (!has_prefix(message, MOVE_PREFIX)) {
         return false;
     }
     reader.at = message + strlen(MOVE_PREFIX);
-    move->members = text_read(&reader, " from ");
-    move->resource = mu_arena_strndup(arena, move->members, strcspn(move->members, ","));
+    members.at = mu_text_make(arena, "%s,", text_read(&reader, " from "));
+    move->members = mu_arena_new(arena, const char *, strlen(members.at));
+    while (members.at && *members.at) {
+        move->members[move->members_count++] = text_read(&members, ",");
+    }
+    move->resource = move->members[0];
     end_read(&reader, &move->from, &move->metric);
     (void)text_read(&reader, "to ");
     end_read(&reader, &move->to, &move->metric);
@@ -123,11 +138,27 @@ move_read(struct mu_arena *arena, const char *message, struct mu_balance_move *m
     return reader.at != NULL;
 }
 
+static struct mu_balance_change
+legacy_read(struct mu_arena *arena, const char *message)
+{
+    struct mu_balance_change change = {0};
+
+    if (has_prefix(message, PAUSE_PREFIX)) {
+        change.action = MU_BALANCE_PAUSE;
+    } else if (move_read(arena, message, &change.move)) {
+        change.action = MU_BALANCE_MOVE;
+    }
+    return change;
+}
+
 void
 mu_balance_record_add(struct mu_arena *arena, struct mu_balance_history *history,
                       const struct mu_balance_revision *revision)
 {
-    struct mu_balance_record record = {.wall_ms = revision->wall_ms,
+    const struct mu_balance_change change =
+        revision->legacy_message ? legacy_read(arena, revision->legacy_message) : revision->change;
+    struct mu_balance_record record = {.move = change.move,
+                                       .wall_ms = revision->wall_ms,
                                        .is_automatic = strcmp(revision->user, "musterd") == 0};
 
     if (history->revisions_count == MU_REVISIONS_COUNT_MAX) {
@@ -136,10 +167,10 @@ mu_balance_record_add(struct mu_arena *arena, struct mu_balance_history *history
     if (++history->revisions_count == MU_REVISIONS_COUNT_MAX) {
         history->known_since_ms = revision->wall_ms;
     }
-    if (history->paused_ms == 0 && has_prefix(revision->message, PAUSE_PREFIX)) {
+    if (history->paused_ms == 0 && change.action == MU_BALANCE_PAUSE) {
         history->paused_ms = revision->wall_ms;
     }
-    if (!move_read(arena, revision->message, &record.move)) {
+    if (change.action != MU_BALANCE_MOVE) {
         return;
     }
     if (!history->items) {

@@ -2,36 +2,16 @@
 #ifndef MU_WHATIF_BALANCE_RECORD_H
 #define MU_WHATIF_BALANCE_RECORD_H
 
-/* Balance record: writes and reads the message of a revision that load balancing made.
+/* Builds the history of load balancing, on which rest times and rate limits depend.
  *
- * The revision log is replicated and stored, so it is the only memory that balancing
- * needs: rest times and rate limits survive a change of coordinator and a cold start.
- *
- * Invariant: what is written is read back unchanged. The format is stored data; later
- * releases must still read it. */
+ * Invariant: a revision's message is parsed only if the cluster was at the level of release 0.3,
+ * which stored nothing else. That release still reads the messages, so their format is fixed. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/arena.h"
-
-enum mu_balance_metric { MU_BALANCE_CPU, MU_BALANCE_MEMORY, MU_BALANCE_METRICS_COUNT };
-
-/* One end of a move. Figures are per cent of the node's capacity, without jobs. */
-struct mu_balance_end {
-    const char *node;
-    int32_t before;
-    int32_t after; /* Expected. */
-};
-
-struct mu_balance_move {
-    const char *resource; /* The outermost resource that gets the constraint. */
-    const char *members;  /* All outermost resources that move, separated by commas. */
-    enum mu_balance_metric metric; /* What the source is short of. */
-    struct mu_balance_end from;
-    struct mu_balance_end to;
-    bool is_live; /* Nothing is stopped. */
-};
+#include "load/move.h"
 
 struct mu_balance_record {
     struct mu_balance_move move;
@@ -53,7 +33,8 @@ struct mu_balance_history {
 struct mu_balance_revision {
     const char *name;
     const char *user;
-    const char *message;
+    const char *legacy_message; /* Of a revision at the level of release 0.3; otherwise null. */
+    struct mu_balance_change change;
     int64_t wall_ms;
 };
 
@@ -65,6 +46,9 @@ int32_t mu_balance_gain(const struct mu_balance_move *move);
 
 /* Returns whether the outermost resource 'id' is among those that 'move' moves. */
 bool mu_balance_has_member(const struct mu_balance_move *move, const char *id);
+
+/* Returns the members of 'move' for a message. */
+const char *mu_balance_format_members(struct mu_arena *arena, const struct mu_balance_move *move);
 
 /* Return the message for the revision that makes 'move', and for the one that pauses. */
 const char *mu_balance_record_move(struct mu_arena *arena, const struct mu_balance_move *move);

@@ -201,6 +201,10 @@ mu_balance_check_cluster(const struct mu_balance_scene *scene)
         return mu_balance_obstacle(arena, MU_BALANCE_MAINTENANCE, "muster maintenance stop",
                                    "the cluster is in maintenance mode");
     }
+    if (scene->input->procedure) {
+        return mu_balance_obstacle(arena, MU_BALANCE_BUSY, "muster status", "%s",
+                                   scene->input->procedure);
+    }
     if (is_busy(scene)) {
         return mu_balance_obstacle(arena, MU_BALANCE_BUSY, "muster wait",
                                    "the cluster is busy with other actions");

@@ -6,7 +6,6 @@
 #include "base/name_ranges.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "model/names.h"
 #include "model/update_mark.h"
 #include "sched/sched.h"
 #include "whatif/audit_bundle.h"
@@ -23,40 +22,53 @@ mu_update_failback_is_movable(const struct mu_config *config, uint32_t primitive
            (kind == MU_RESOURCE_PRIMITIVE || kind == MU_RESOURCE_GROUP);
 }
 
-const char *
-mu_update_failback_make_mark(const struct mu_update_replicas *now, uint32_t node)
+struct mu_update_services
+mu_update_failback_list(const struct mu_update_replicas *now, uint32_t node)
 {
     const struct mu_config *config = now->snapshot->config;
-    struct mu_text_buffer ids;
+    struct mu_update_services returns = {0};
 
-    mu_text_buffer_init(&ids, now->arena);
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
         const struct mu_plan_placement *place = &now->plan->before[i];
 
         if (place->node == node && place->role >= MU_ROLE_STARTED &&
             place->primitive != MU_CONFIG_NONE &&
             mu_update_failback_is_movable(config, place->primitive)) {
-            mu_text_buffer_add(&ids, " %s", place->resource);
+            mu_vec_add(now->arena, &returns.list)->id = place->resource;
         }
     }
-    return ids.data ? mu_text_make(now->arena, MU_UPDATE_MARK_DONE "%s", ids.data) : "";
+    return returns;
 }
 
 static bool
-is_listed(const char *mark, const char *id)
+is_listed(const struct mu_update_services *returns, const char *id)
 {
-    return mu_names_is_among(id, mark + strcspn(mark, " "));
+    for (size_t i = 0; i < returns->list.count; i++) {
+        if (strcmp(returns->list.items[i].id, id) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const struct mu_snapshot *
 mu_update_failback_inject(struct mu_arena *arena, const struct mu_update_plan_input *input,
-                          const char *const *marks)
+                          const struct mu_update_services *returns, bool is_set)
 {
     const struct mu_snapshot *snapshot = input->snapshot;
 
     for (uint32_t i = 0; i < input->nodes_count; i++) {
-        if (*marks[i]) {
-            snapshot = mu_inject_node_mark(arena, snapshot, &input->nodes[i], 1, marks[i]);
+        const uint32_t node = mu_status_find_node(snapshot->status, input->nodes[i]);
+
+        if (returns[i].list.count == 0 || node == MU_PLAN_NONE) {
+            continue;
+        }
+        snapshot = mu_inject_node_mark(arena, snapshot, &input->nodes[i], 1, MU_UPDATE_MARK_DONE);
+        for (size_t k = 0; k < returns[i].list.count; k++) {
+            mu_inject_set_attribute(
+                arena, &snapshot->status->nodes[node],
+                mu_text_make(arena, MU_UPDATE_MARK_RETURN "%s", returns[i].list.items[k].id),
+                is_set ? "true" : NULL);
         }
     }
     return snapshot;
@@ -91,16 +103,17 @@ demotions_predict(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 
 const char *
 mu_update_failback_find_obstacle(struct mu_arena *arena, const struct mu_update_plan_input *input,
-                                 const char *const *marks)
+                                 const struct mu_update_services *returns)
 {
-    const struct mu_snapshot *marked = mu_update_failback_inject(arena, input, marks);
+    const struct mu_snapshot *marked = mu_update_failback_inject(arena, input, returns, true);
     const uint32_t demotions = marked == input->snapshot ? 0 : demotions_predict(arena, marked);
 
     for (uint32_t i = 0; i < input->nodes_count; i++) {
         for (uint32_t k = 0; k < input->failed_drills_count; k++) {
             const struct mu_audit_obstacle *drill = &input->failed_drills[k];
 
-            if (strcmp(drill->node, input->nodes[i]) == 0 && is_listed(marks[i], drill->resource)) {
+            if (strcmp(drill->node, input->nodes[i]) == 0 &&
+                is_listed(&returns[i], drill->resource)) {
                 return mu_text_make(arena,
                                     "no failback, because resource \"%s\" failed the drill on "
                                     "node \"%s\"",
@@ -115,7 +128,7 @@ mu_update_failback_find_obstacle(struct mu_arena *arena, const struct mu_update_
 
 const char *
 mu_update_failback_describe_rest(const struct mu_update_replicas *now, const char *name,
-                                 const char *mark)
+                                 const struct mu_update_services *returns)
 {
     const uint32_t node = mu_status_find_node(now->snapshot->status, name);
     MU_VEC(const char *) ids = {0};
@@ -123,7 +136,8 @@ mu_update_failback_describe_rest(const struct mu_update_replicas *now, const cha
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
         const struct mu_plan_placement *place = &now->plan->before[i];
 
-        if (place->node != node && place->node != MU_PLAN_NONE && is_listed(mark, place->resource)) {
+        if (place->node != node && place->node != MU_PLAN_NONE &&
+            is_listed(returns, place->resource)) {
             *mu_vec_add(now->arena, &ids) = place->resource;
         }
     }

@@ -5,7 +5,6 @@
 /* Decides which resources return to a node that an update has finished with.
  *
  * These are the services that ran there before the drain, other than those in clones and bundles.
- * A node's return mark (model/update_mark.h) lists them.
  *
  * Invariant: nothing returns if an instance would be demoted for it, now or after the update. */
 
@@ -15,21 +14,24 @@
 /* Tells whether 'primitive' is a service that moves to another node when its node is drained. */
 bool mu_update_failback_is_movable(const struct mu_config *config, uint32_t primitive);
 
-/* Returns the return mark for what 'node' runs now; empty if nothing would return. */
-const char *mu_update_failback_make_mark(const struct mu_update_replicas *now, uint32_t node);
+/* Returns those of the services on 'node' that would return to it. */
+struct mu_update_services mu_update_failback_list(const struct mu_update_replicas *now,
+                                                  uint32_t node);
 
-/* Returns input->snapshot with 'marks', one for each of input->nodes. */
+/* Returns input->snapshot with the marks of 'returns', one list for each of input->nodes; or
+ * without them, unless 'is_set'. */
 const struct mu_snapshot *mu_update_failback_inject(struct mu_arena *arena,
                                                     const struct mu_update_plan_input *input,
-                                                    const char *const *marks);
+                                                    const struct mu_update_services *returns,
+                                                    bool is_set);
 
-/* Returns why the resources of 'marks' must not return to input->nodes now, or null. */
+/* Returns why the resources of 'returns' must not return to input->nodes now, or null. */
 const char *mu_update_failback_find_obstacle(struct mu_arena *arena,
                                              const struct mu_update_plan_input *input,
-                                             const char *const *marks);
+                                             const struct mu_update_services *returns);
 
-/* Describes the resources of 'mark' that run on another node than 'name'; empty if none does. */
+/* Describes those of 'returns' that run on another node than 'name'; empty if none does. */
 const char *mu_update_failback_describe_rest(const struct mu_update_replicas *now, const char *name,
-                                             const char *mark);
+                                             const struct mu_update_services *returns);
 
 #endif /* MU_WHATIF_UPDATE_FAILBACK_H */

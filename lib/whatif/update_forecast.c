@@ -299,15 +299,15 @@ failback_run(struct simulation *simulation, struct mu_update_forecast_step *step
              struct mu_update_plan_input batch)
 {
     struct mu_arena *scratch = &simulation->scratch;
-    const char *const *marks = step->plan.return_marks;
+    const struct mu_update_services *returns = step->plan.returns;
 
-    step->plan.return_marks = NULL; /* They are on the scratch arena. */
+    step->plan.returns = NULL; /* They are on the scratch arena. */
     batch.snapshot = simulation->snapshot;
-    if (batch.has_failback && !mu_update_failback_find_obstacle(scratch, &batch, marks)) {
-        simulation->snapshot = mu_update_failback_inject(scratch, &batch, marks);
+    if (batch.has_failback && !mu_update_failback_find_obstacle(scratch, &batch, returns)) {
+        simulation->snapshot = mu_update_failback_inject(scratch, &batch, returns, true);
         settle(simulation, step, true);
-        simulation->snapshot = mu_inject_node_mark(scratch, simulation->snapshot, batch.nodes,
-                                                   batch.nodes_count, MU_UPDATE_MARK_DONE);
+        batch.snapshot = simulation->snapshot;
+        simulation->snapshot = mu_update_failback_inject(scratch, &batch, returns, false);
     }
 }
 
@@ -352,7 +352,9 @@ steps_run(struct simulation *simulation, struct mu_update_plan_input rest)
 
         *plan = mu_update_plan_next(&simulation->scratch, &rest);
         plan->nodes = mu_arena_copy(arena, plan->nodes, plan->nodes_count * sizeof(*names));
-        plan->services = mu_arena_strdup(arena, plan->services);
+        plan->services.list.items =
+            mu_arena_copy(arena, plan->services.list.items,
+                          plan->services.list.count * sizeof(*plan->services.list.items));
         if (plan->obstacle) {
             plan->obstacle = mu_arena_strdup(arena, plan->obstacle);
             simulation->forecast->obstacle = plan->obstacle;

@@ -18,8 +18,6 @@ enum {
     PRIMARY_WEIGHT = 1000, /* A switchover counts as this many other moves. */
 };
 
-#define PROMOTED_SIGN "+"
-
 /* A node that is still to be updated. */
 struct candidate {
     const char *name;
@@ -466,20 +464,18 @@ is_up(const struct mu_plan_placement *places, uint32_t count, uint32_t primitive
     return false;
 }
 
-/* Lists the services that move away from the first 'count' candidates. Each id is followed by a
- * space, and that of a promoted role is preceded by PROMOTED_SIGN. */
-static const char *
+/* Lists the services that move away from the first 'count' candidates. */
+static struct mu_update_services
 services_list(const struct planning *planning, uint32_t count)
 {
     const struct mu_config *config = planning->now.snapshot->config;
     const struct mu_plan *plan = planning->now.plan;
-    struct mu_text_buffer text;
+    struct mu_update_services services = {0};
 
     if (planning->input->may_stop) {
         plan = mu_sched_plan(planning->arena, drain_inject(planning, planning->candidates, count),
                              MU_SCHED_AHEAD);
     }
-    mu_text_buffer_init(&text, planning->arena);
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *place = &plan->before[i];
         bool is_promoted = place->role == MU_ROLE_PROMOTED;
@@ -487,30 +483,30 @@ services_list(const struct planning *planning, uint32_t count)
         if (candidate_of(planning, count, place) &&
             mu_audit_bundle_is_service(config, place->primitive) &&
             is_up(plan->after, plan->after_count, place->primitive, is_promoted)) {
-            mu_text_buffer_add(&text, "%s%s ", is_promoted ? PROMOTED_SIGN : "",
-                               config->resources[place->primitive].id);
+            *mu_vec_add(planning->arena, &services.list) =
+                (struct mu_update_service){config->resources[place->primitive].id, is_promoted};
         }
     }
-    return text.data ? text.data : "";
+    return services;
 }
 
-static const char **
-return_marks_list(const struct planning *planning, uint32_t count)
+static struct mu_update_services *
+returns_list(const struct planning *planning, uint32_t count)
 {
-    const char **marks = mu_arena_new(planning->arena, const char *, count);
+    struct mu_update_services *returns =
+        mu_arena_new(planning->arena, struct mu_update_services, count);
 
-    for (uint32_t i = 0; i < count; i++) {
-        marks[i] = planning->input->has_failback
-                       ? mu_update_failback_make_mark(&planning->now, planning->candidates[i].node)
-                       : "";
+    for (uint32_t i = 0; planning->input->has_failback && i < count; i++) {
+        returns[i] = mu_update_failback_list(&planning->now, planning->candidates[i].node);
     }
-    return marks;
+    return returns;
 }
 
 struct mu_update_plan_step
 mu_update_plan_next(struct mu_arena *arena, const struct mu_update_plan_input *input)
 {
     struct planning planning = {.arena = arena, .input = input};
+    struct mu_update_plan_step step;
     const char *obstacle;
     uint32_t count = 1;
 
@@ -535,9 +531,14 @@ mu_update_plan_next(struct mu_arena *arena, const struct mu_update_plan_input *i
         count = (count + 1) / 2;
         obstacle = obstacle_find(&planning, count);
     }
-    return (struct mu_update_plan_step){names_of(arena, planning.candidates, count), count,
-                                        obstacle, obstacle ? NULL : services_list(&planning, count),
-                                        obstacle ? NULL : return_marks_list(&planning, count)};
+    step = (struct mu_update_plan_step){.nodes = names_of(arena, planning.candidates, count),
+                                        .nodes_count = count,
+                                        .obstacle = obstacle};
+    if (!obstacle) {
+        step.services = services_list(&planning, count);
+        step.returns = returns_list(&planning, count);
+    }
+    return step;
 }
 
 /* Tells whether an administrator has removed or stopped 'primitive'. */
@@ -552,13 +553,13 @@ is_unwanted(const struct mu_plan *plan, uint32_t primitive)
     return true;
 }
 
-/* Checks one entry of services_list(). A replica that runs might still be elected by its agent. */
+/* A replica that runs might still be elected by its agent. */
 static struct mu_update_plan_check
-service_check(const struct planning *planning, const char *entry)
+service_check(const struct planning *planning, const struct mu_update_service *service)
 {
     const struct mu_plan *plan = planning->now.plan;
-    bool is_promoted = entry[0] == PROMOTED_SIGN[0];
-    const char *id = is_promoted ? entry + 1 : entry;
+    bool is_promoted = service->is_promoted;
+    const char *id = service->id;
     uint32_t primitive = mu_config_find_resource(planning->now.snapshot->config, id);
     bool is_done = is_up(plan->before, plan->before_count, primitive, is_promoted);
 
@@ -584,17 +585,14 @@ service_check(const struct planning *planning, const char *entry)
 
 /* Returns the worst result. During an election, what depends on the primary has no place yet. */
 static struct mu_update_plan_check
-services_check(const struct planning *planning, const char *services)
+services_check(const struct planning *planning, const struct mu_update_services *services)
 {
     struct mu_update_plan_check worst = {MU_UPDATE_PLAN_READY, NULL};
-    char *rest = mu_arena_strdup(planning->arena, services);
 
-    for (char *end; rest && (end = strchr(rest, ' ')); rest = end + 1) {
-        struct mu_update_plan_check check;
+    for (size_t i = 0; services && i < services->list.count; i++) {
+        const struct mu_update_plan_check check = service_check(planning, &services->list.items[i]);
 
-        *end = '\0';
-        check = service_check(planning, rest);
-        if (rest[0] == PROMOTED_SIGN[0] && check.state != MU_UPDATE_PLAN_READY) {
+        if (services->list.items[i].is_promoted && check.state != MU_UPDATE_PLAN_READY) {
             return check;
         }
         worst = check.state > worst.state ? check : worst;
@@ -646,7 +644,7 @@ outage_check(const struct planning *planning, const char *obstacle)
 
 struct mu_update_plan_check
 mu_update_plan_check_drain(struct mu_arena *arena, const struct mu_update_plan_input *input,
-                           const char *services)
+                           const struct mu_update_services *services)
 {
     struct planning planning = {.arena = arena, .input = input};
     const char *text = planning_start(&planning, input->snapshot);
@@ -659,15 +657,7 @@ mu_update_plan_check_drain(struct mu_arena *arena, const struct mu_update_plan_i
     plan = planning.audit->first_plan;
     planning.now = (struct mu_update_replicas){arena, input->snapshot, plan};
     check = services_check(&planning, services);
-    for (uint32_t i = 0; !text && i < plan->before_count; i++) {
-        const struct candidate *one = candidate_of(&planning, planning.count, &plan->before[i]);
-
-        if (one) {
-            text = mu_text_make(arena, "resource \"%s\" is still active on node \"%s\"",
-                                plan->before[i].resource, one->name);
-        }
-    }
-    text = text ? text : sync_obstacle(&planning.now);
+    text = sync_obstacle(&planning.now);
     if (!text && planning.count > 0) {
         text = vote_obstacle(&planning, planning.audit->snapshot, planning.audit->plan);
         check = text && check.state != MU_UPDATE_PLAN_FAILED ? outage_check(&planning, text) : check;

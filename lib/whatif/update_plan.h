@@ -10,6 +10,7 @@
  * Invariant: a step is one member or only remote nodes. The number of scheduler runs that it
  * costs does not grow with the cluster. */
 
+#include "model/update_mark.h"
 #include "model/votes.h"
 #include "sched/plan.h"
 #include "whatif/audit.h"
@@ -30,8 +31,8 @@ struct mu_update_plan_step {
     const char *const *nodes; /* Borrowed from the input. */
     uint32_t nodes_count;     /* 0 only if the input has no nodes. */
     const char *obstacle;     /* Why these nodes must not leave now, with a remedy; or null. */
-    const char *services;     /* For mu_update_plan_check_drain(); null with an obstacle. */
-    const char *const *return_marks; /* One for each node; null with an obstacle. */
+    struct mu_update_services services;       /* What moves away; empty with an obstacle. */
+    const struct mu_update_services *returns; /* One for each node; null with an obstacle. */
 };
 
 /* Chooses the next step. An obstacle can pass, for example when a replica catches up. */
@@ -49,10 +50,10 @@ struct mu_update_plan_check {
     const char *text; /* What is awaited or has failed; null if READY. */
 };
 
-/* Checks that the nodes of 'input', which are those of a step, run nothing, that the step's
- * 'services' (or null) are up elsewhere, and that quorum and leases hold without the nodes. */
+/* Checks that a step's 'services' (or null) are up elsewhere, and that quorum and leases hold
+ * without the nodes of 'input', which are those of the step. */
 struct mu_update_plan_check mu_update_plan_check_drain(struct mu_arena *arena,
                                                        const struct mu_update_plan_input *input,
-                                                       const char *services);
+                                                       const struct mu_update_services *services);
 
 #endif /* MU_WHATIF_UPDATE_PLAN_H */

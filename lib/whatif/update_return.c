@@ -11,14 +11,20 @@
 #include "whatif/update_failback.h"
 #include "whatif/update_replica.h"
 
-/* Returns the name of an operation for which 'node' has a fail count of resource 'id', or null. */
+/* Returns the name of an operation of resource 'id' that has failed on 'node', or null. Unless
+ * 'since_ms' is 0, only a later failure counts. */
 static const char *
-failed_op_find(struct mu_arena *arena, const struct mu_status_node *node, const char *id)
+failed_op_find(struct mu_arena *arena, const struct mu_status_node *node, const char *id,
+               int64_t since_ms)
 {
     for (uint32_t i = 0; i < node->attributes_count; i++) {
         struct mu_failcount_key key;
+        int64_t seconds;
 
-        if (mu_failcount_read(node->attributes[i].name, &key) && key.op && !key.is_time &&
+        if (mu_failcount_read(node->attributes[i].name, &key) && key.op &&
+            key.is_time == (since_ms != 0) &&
+            (!key.is_time || (mu_text_parse_int64(node->attributes[i].value, &seconds) == 0 &&
+                              seconds > since_ms / 1000)) &&
             key.resource_length == strlen(id) && memcmp(key.resource, id, strlen(id)) == 0) {
             return mu_arena_strndup(arena, key.op, key.op_length);
         }
@@ -37,15 +43,14 @@ is_failure_ignored(const struct mu_plan *plan, uint32_t node, const char *id)
     return false;
 }
 
-/* The update has cleared the fail counts, so each is newer than the command. Connections and the
- * monitors of fence devices also fail because of other machines. */
+/* Connections and the monitors of fence devices also fail because of other machines. */
 static const char *
-operation_failure(const struct mu_update_replicas *now, uint32_t index,
-                  const struct mu_status_resource *row)
+failure_describe(const struct mu_update_replicas *now, uint32_t index,
+                 const struct mu_status_resource *row, int64_t since_ms)
 {
     const struct mu_config *config = now->snapshot->config;
     const struct mu_status_node *node = &now->snapshot->status->nodes[index];
-    const char *name = failed_op_find(now->arena, node, row->id);
+    const char *name = failed_op_find(now->arena, node, row->id, since_ms);
     const uint32_t primitive = name ? mu_config_find_resource(config, row->id) : MU_CONFIG_NONE;
     const char *reason = "";
 
@@ -72,6 +77,31 @@ operation_failure(const struct mu_update_replicas *now, uint32_t index,
                         "\"muster resource cleanup %s %s\"",
                         row->id, strcmp(name, "monitor") == 0 ? "its" : "to", name, node->name,
                         reason, row->id, node->name);
+}
+
+/* The update has cleared the fail counts, so each is newer than the command. */
+static const char *
+operation_failure(const struct mu_update_replicas *now, uint32_t index,
+                  const struct mu_status_resource *row)
+{
+    return failure_describe(now, index, row, 0);
+}
+
+const char *
+mu_update_return_find_failure(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                              int64_t since_ms)
+{
+    const struct mu_update_replicas now = {arena, snapshot,
+                                           mu_sched_plan(arena, snapshot, MU_SCHED_STATE)};
+    const struct mu_status *status = snapshot->status;
+    const char *text = NULL;
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        for (uint32_t k = 0; !text && k < status->nodes[i].resources_count; k++) {
+            text = failure_describe(&now, i, &status->nodes[i].resources[k], since_ms);
+        }
+    }
+    return text;
 }
 
 /* The node has been in standby since its history was cleared, so only a probe can have caused a

@@ -177,9 +177,8 @@ mu_client_try_status(void)
     return mu_client_try("status");
 }
 
-/* Takes the reference to 'request'. Returns the whole response, or null. */
-static json_t *
-exchange(json_t *request)
+json_t *
+mu_client_exchange(json_t *request)
 {
     struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
@@ -203,7 +202,7 @@ mu_client_try(const char *name)
 json_t *
 mu_client_try_request(json_t *request)
 {
-    json_t *answer = exchange(request);
+    json_t *answer = mu_client_exchange(request);
     json_t *result = json_incref(json_object_get(answer, "result"));
 
     json_decref(answer);
@@ -213,7 +212,8 @@ mu_client_try_request(json_t *request)
 bool
 mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refusal)
 {
-    json_t *answer = exchange(json_pack("{s:s, s:o}", "request", "authorize", "change", change));
+    json_t *answer =
+        mu_client_exchange(json_pack("{s:s, s:o}", "request", "authorize", "change", change));
     const json_t *error = json_object_get(answer, "error");
     json_int_t code = mu_field_number(error, "code");
     bool is_permitted = json_object_get(answer, "result") != NULL;

@@ -46,6 +46,9 @@ json_t *mu_client_try(const char *name);
 /* The same for a request with arguments, whose reference it takes. */
 json_t *mu_client_try_request(json_t *request);
 
+/* The same, but returns the whole response, which can be an error. */
+json_t *mu_client_exchange(json_t *request);
+
 /* Fails if the user named a file, so that an answer of the cluster is never taken
  * for that of the file. Every connection that is opened here checks this. A shadow
  * copy and Pacemaker's commands may use the cluster. Returns an exit code. */

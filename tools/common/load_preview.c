@@ -6,6 +6,7 @@
 #include "show/balance.h"
 #include "show/hazard.h"
 #include "show/loads.h"
+#include "tools/common/admission.h"
 #include "tools/common/client.h"
 #include "whatif/balance_auto.h"
 #include "whatif/inject.h"
@@ -91,6 +92,7 @@ input_complete(struct mu_balance_input *input, struct mu_arena *arena)
 
     input->loads = mu_show_loads_read(json_object_get(load, "nodes"), arena);
     input->facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
+    input->procedure = mu_admission_describe_current(status, arena);
     input->history = mu_show_balance_history(revisions, arena);
     json_decref(load);
     json_decref(status);
@@ -112,7 +114,8 @@ mu_load_preview_move(struct mu_tool *tool, const struct mu_snapshot *snapshot)
     }
     move = mu_balance_step(&tool->arena, &input, 0).move;
     return move ? mu_text_make(&tool->arena, "load balancing would move %s from %s to %s by %s",
-                               move->members, move->from.node, move->to.node,
+                               mu_balance_format_members(&tool->arena, move),
+                               move->from.node, move->to.node,
                                move->is_live ? "live migration" : "stop and start")
                 : NULL;
 }

@@ -11,6 +11,7 @@
 #include "show/balance.h"
 #include "show/hazard.h"
 #include "show/loads.h"
+#include "tools/common/admission.h"
 #include "tools/common/arguments.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
@@ -85,6 +86,7 @@ input_get(struct mu_tool *tool, struct mu_balance_input *input)
     }
     code = code ? code : mu_live_status(tool, &status);
     input->facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena);
+    input->procedure = mu_admission_describe_current(status, &tool->arena);
     json_decref(status);
     code = code ? code : mu_muster_balance_loads(tool, &input->loads);
     return code ? code : mu_muster_balance_history(tool, &input->history);
@@ -238,7 +240,8 @@ text_print(struct mu_tool *tool, const struct mu_balance *balance, const struct 
         const struct mu_balance_move *move = &balance->moves[i];
 
         mu_text_buffer_add(&text, "\nMove %s from %s to %s by %s\n  reason: %s\n  expected: %s\n",
-                           move->members, move->from.node, move->to.node,
+                           mu_balance_format_members(&tool->arena, move),
+                           move->from.node, move->to.node,
                            move->is_live ? "live migration" : "stop and start",
                            mu_show_balance_reason(balance, move, &tool->arena),
                            mu_show_balance_gain(move, &tool->arena));

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "crm/edit.h"
+#include "show/balance.h"
+#include "tools/common/admission.h"
 #include "tools/common/cib_edit.h"
 #include "tools/common/client.h"
 #include "tools/common/diagnostic.h"
@@ -20,6 +22,7 @@ enum { WAIT_MS = 600000 };
 struct change {
     struct mu_balance_input input;
     const struct mu_balance_move *move;
+    struct mu_admission admission;
 };
 
 /* Runs again if another change was faster, so the check always sees the base revision. */
@@ -34,6 +37,7 @@ move_add(struct mu_cib_edit *edit, void *context)
         .until = mu_balance_time_text(&tool->arena, mu_tool_now_ms() + MU_BALANCE_MOVE_LIMIT_MS),
         .is_once = true};
     const struct mu_balance_obstacle *obstacle;
+    const char *refusal;
     struct mu_report report;
     int code = mu_snapshot_get(tool, &change->input.snapshot);
 
@@ -42,9 +46,10 @@ move_add(struct mu_cib_edit *edit, void *context)
         return code;
     }
     obstacle = mu_balance_recheck(&tool->arena, &change->input, change->move);
-    if (obstacle) {
+    refusal = obstacle ? obstacle->text : mu_admission_request(tool, &change->admission);
+    if (refusal) {
         return mu_tool_fail(tool, "cannot move resource \"%s\": %s; run \"muster balance\"",
-                            place.resource, obstacle->text);
+                            place.resource, refusal);
     }
     mu_report_init(&report, &tool->arena);
     code = mu_edit_move(edit->doc, &place, &report) ? MU_TOOL_FAILED : MU_TOOL_OK;
@@ -88,10 +93,16 @@ move_make(struct mu_tool *tool, struct change *change)
 {
     const char *own_message = tool->message;
     const char *record = mu_balance_record_move(&tool->arena, change->move);
+    const char *members = mu_balance_format_members(&tool->arena, change->move);
     const int64_t began_ms = mu_tool_now_ms();
     const struct mu_tool_voice voice = mu_tool_hush(tool);
     int code;
 
+    change->admission = (struct mu_admission){
+        .kind = MU_PROCEDURE_BALANCE,
+        .node = change->move->from.node,
+        .duration_ms = MU_PROCEDURE_BALANCE_MS,
+        .move = mu_show_balance_change(&(struct mu_balance_change){MU_BALANCE_MOVE, *change->move})};
     tool->message =
         own_message ? mu_text_make(&tool->arena, "%s; %s", record, own_message) : record;
     code = mu_cib_edit_run(tool, move_add, change);
@@ -99,12 +110,19 @@ move_make(struct mu_tool *tool, struct change *change)
     mu_tool_speak(tool, voice);
     if (!code && !tool->is_json) {
         mu_output_format("moving %s to %s; the move continues if this command is interrupted\n",
-                         change->move->members, change->move->to.node);
+                         members, change->move->to.node);
         (void)fflush(stdout);
     }
+    if (code) {
+        mu_admission_release(tool, &change->admission, MU_PROCEDURE_CANCEL);
+    }
     code = code ? code : move_await(tool, change);
+    if (!code) {
+        mu_admission_release(tool, &change->admission, MU_PROCEDURE_FINISH);
+    }
+    json_decref(change->admission.move);
     if (!code && !tool->is_json) {
-        mu_output_format("%s moved to %s in %s\n", change->move->members, change->move->to.node,
+        mu_output_format("%s moved to %s in %s\n", members, change->move->to.node,
                          mu_balance_span(&tool->arena, mu_tool_now_ms() - began_ms));
     }
     return code;

@@ -2,10 +2,12 @@
 /* Drain: empty a node, and tell what became of its work. */
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/time.h"
 #include "crm/edit.h"
+#include "tools/common/admission.h"
 #include "tools/common/arguments.h"
 #include "tools/common/error.h"
 #include "tools/common/field.h"
@@ -21,6 +23,11 @@ struct drain {
     const char *node;
     const json_t *before; /* The status when it began. */
     bool is_empty;
+    int64_t tasks_count;
+    struct mu_tool *tool;
+    struct mu_admission admission;
+    int64_t deadline_ms;  /* Wall clock. */
+    const char *conflict; /* The procedure that the drain waits for, or null. */
 };
 
 static int
@@ -106,26 +113,42 @@ has_settled(const struct drain *drain, const json_t *status)
     return true;
 }
 
-/* The node is empty, or nothing more is going to happen. */
+/* The node is empty, or nothing more is going to happen. A job would wait for itself. */
 static bool
 is_enough(const json_t *status, void *context)
 {
     struct drain *drain = context;
+    const json_t *node = mu_live_node(status, drain->node);
+    const json_t *empty = getenv("MUSTER_JOB") ? NULL : json_object_get(node, "empty");
+    const int64_t tasks_count = empty ? mu_field_number(node, "tasks") : 0;
     bool is_idle = mu_field_is_true(json_object_get(status, "cluster"), "idle");
-    bool is_standby =
-        mu_field_is_true(mu_live_node(status, drain->node), "standby");
-    const json_t *one;
-    size_t i;
 
-    drain->is_empty = true;
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
-        if (is_at_work(one, drain->node)) {
-            drain->is_empty = false;
-        }
+    if (tasks_count > 0 && drain->tasks_count == 0) {
+        mu_tool_say(drain->tool, "waiting for the job tasks on node \"%s\"; restartable tasks are "
+                                 "stopped after 5 min, or after half of --deadline", drain->node);
     }
-    return is_standby &&
+    drain->tasks_count = tasks_count;
+    drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
+    return mu_field_is_true(node, "standby") && tasks_count == 0 &&
            (is_idle || (drain->is_empty && has_settled(drain, status)));
+}
+
+/* The standby of a node that is not online disrupts nothing. */
+static bool
+is_admitted(const json_t *status, void *context)
+{
+    struct drain *drain = context;
+    const json_t *node = mu_live_node(status, drain->node);
+    const bool was_waiting = drain->conflict != NULL;
+
+    drain->admission.node = mu_arena_strdup(&drain->tool->arena, mu_field_text(node, "name"));
+    drain->admission.duration_ms = drain->deadline_ms - mu_tool_now_ms();
+    drain->conflict =
+        mu_field_is_true(node, "online") ? mu_admission_request(drain->tool, &drain->admission) : NULL;
+    if (drain->conflict && !was_waiting) {
+        mu_tool_say(drain->tool, "waiting: %s", drain->conflict);
+    }
+    return !drain->conflict;
 }
 
 /* Tells where the promoted role of the instance 'id' has gone. */
@@ -217,6 +240,12 @@ report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
                     drain->node, span, drain->node);
         return MU_TOOL_OK;
     }
+    if (left == 0 && drain->tasks_count > 0) {
+        return mu_tool_fail(tool,
+                            "cannot drain node \"%s\": job tasks are still running after %s; the "
+                            "node stays in standby; wait, or see \"muster job list\" and cancel them",
+                            drain->node, span);
+    }
     return mu_tool_fail(tool,
                         "cannot drain node \"%s\": %u of its resources did not "
                         "move within %s; the node stays in standby; to cancel, "
@@ -227,7 +256,7 @@ report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
 int
 mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct drain drain = {0};
+    struct drain drain = {.tool = tool, .admission.kind = MU_PROCEDURE_DRAIN};
     int64_t wait_ms = mu_arguments_number(tool, "--deadline", DEADLINE_MS);
     int64_t began_ms = mu_tool_now_ms();
     json_t *before = NULL;
@@ -251,7 +280,13 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     if (code || tool->is_dry_run) {
         return code ? code : set_standby(tool, drain.node);
     }
-    code = mu_live_status(tool, &before);
+    drain.deadline_ms = began_ms + wait_ms;
+    code = mu_live_wait(tool, wait_ms, is_admitted, &drain, &before, &is_done);
+    if (!code && !is_done) {
+        code = mu_tool_fail(tool, "cannot drain node \"%s\": %s; try again later, or run \"muster "
+                                  "node standby %s\", which does not wait",
+                            drain.node, drain.conflict, drain.node);
+    }
     if (!code && !mu_live_node(before, drain.node)) {
         code = mu_error_no_node(tool, drain.node);
     }
@@ -261,8 +296,9 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
         code = set_standby(tool, drain.node);
     }
     if (!code) {
-        code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);
+        code = mu_live_wait(tool, drain.admission.duration_ms, is_enough, &drain, &after, &is_done);
     }
+    mu_admission_release(tool, &drain.admission, MU_PROCEDURE_FINISH);
     if (!code) {
         char took[MU_TIME_SIZE];
 

@@ -537,6 +537,7 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_live_drill drill = {.tool = tool,
                                   .timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : TIMEOUT_MS,
+                                  .admission.kind = MU_PROCEDURE_DRILL,
                                   .verdict = "planned"};
     int code;
 
@@ -572,6 +573,7 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
     } else if (!code) {
         code = drill_confirm(&drill);
         code = code ? code : drill_execute(&drill);
+        mu_admission_release(tool, &drill.admission, MU_PROCEDURE_FINISH);
     }
     for (size_t i = 0; i < drill.services.count; i++) {
         json_decref(drill.services.items[i].home);

@@ -5,7 +5,7 @@
 /* Live drill: fails a resource or a node over and back, and reports what happened.
  *
  * The command directs the cluster with overrides that expire, and renews them while it runs. So
- * the cluster needs no state for a drill, and recovers by itself if the command is killed.
+ * the cluster only admits a drill, and recovers by itself if the command is killed.
  *
  * Invariants: a drill removes only the overrides that it has added. Its report file exists before
  * the first change, and has the verdict "passed" only after the last check. */
@@ -15,6 +15,7 @@
 #include "base/instant.h"
 #include "base/text.h"
 #include "doc/doc.h"
+#include "tools/common/admission.h"
 #include "tools/common/tool.h"
 
 enum mu_live_drill_method {
@@ -79,6 +80,7 @@ struct mu_live_drill {
     int64_t events_ms;       /* Older events have been fetched. */
     bool has_event_gap;
 
+    struct mu_admission admission;
     json_t *expiries;          /* The keys are the expiry dates of this drill's overrides. */
     int held;                  /* The phase whose overrides are set; PHASES: none. */
     struct mu_instant renewal; /* When they are renewed. */

@@ -239,9 +239,18 @@ mu_live_drill_hold(struct mu_live_drill *drill, int phase)
     int64_t lifetime_ms = wanted_ms < LIFETIME_MAX_MS ? wanted_ms : LIFETIME_MAX_MS;
     struct change change = {drill, phase, mu_moment_text(tool, mu_tool_now_ms() + lifetime_ms),
                             json_object_size(drill->expiries) == 0};
-    struct mu_tool_voice voice = mu_tool_hush(tool);
+    struct mu_tool_voice voice;
+    const char *conflict;
     int code;
 
+    /* A drill that was killed must not outlast its overrides. */
+    drill->admission.node = drill->origin;
+    drill->admission.duration_ms = lifetime_ms * 3 / 4;
+    conflict = mu_admission_request(tool, &drill->admission);
+    if (conflict && change.is_first) {
+        return mu_tool_fail(tool, "cannot start the drill: %s; see \"muster status\"", conflict);
+    }
+    voice = mu_tool_hush(tool);
     (void)json_object_set_new(drill->expiries, change.until, json_true());
     drill->held = phase;
     drill->renewal = phase == MU_LIVE_DRILL_PHASES

@@ -25,20 +25,11 @@
 
 #define REFUSED "cannot start the drill: "
 
-static bool
-is_updating(void)
-{
-    json_t *update = mu_client_try("update");
-    bool is_open = mu_field_text(update, "started") && !mu_field_text(update, "ended");
-
-    json_decref(update);
-    return is_open;
-}
-
 int
 mu_live_drill_check_cluster(struct mu_live_drill *drill)
 {
     struct mu_tool *tool = drill->tool;
+    const char *conflict;
     const json_t *one;
     size_t i;
     int code;
@@ -47,10 +38,6 @@ mu_live_drill_check_cluster(struct mu_live_drill *drill)
     code = mu_live_status(tool, &drill->status);
     if (code) {
         return code;
-    }
-    if (is_updating()) {
-        return mu_tool_fail(tool, REFUSED "a cluster update is in progress; run \"muster cluster "
-                                          "update --status\"");
     }
     json_array_foreach(json_object_get(drill->status, "overrides"), i, one)
     {
@@ -61,6 +48,10 @@ mu_live_drill_check_cluster(struct mu_live_drill *drill)
                                 mu_field_text(one, "kind"), mu_field_text(one, "until"),
                                 mu_field_text(one, "clear"));
         }
+    }
+    conflict = mu_admission_request(tool, &drill->admission);
+    if (conflict) {
+        return mu_tool_fail(tool, REFUSED "%s; see \"muster status\"", conflict);
     }
     if (!mu_field_is(drill->status, "health", "healthy")) {
         return mu_tool_fail(tool, REFUSED "the cluster is not healthy; fix the problems that "

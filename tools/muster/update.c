@@ -18,6 +18,7 @@
 #include "tools/common/field.h"
 #include "tools/common/live.h"
 #include "tools/common/local_daemon.h"
+#include "tools/common/machines.h"
 #include "tools/common/output.h"
 #include "tools/common/snapshot.h"
 #include "tools/muster/commands.h"
@@ -29,7 +30,7 @@
 
 #define ACTION_OPTIONS "--status --pause --resume --skip --abort"
 #define START_OPTIONS \
-    "--reboot --reboot-command --batch --node --at --allow-stop --no-failback --message --force"
+    "--reboot --reboot-command --batch --node --at --hold --allow-stop --no-failback --message --force"
 #define TIMEOUT_OPTIONS "--drain-timeout --command-timeout --reboot-timeout --wait-timeout"
 
 /* Returns the first option among 'names' that was given and is not 'except', or null. */
@@ -144,6 +145,7 @@ options_pack(struct mu_tool *tool, int argc, char **argv, json_t *update)
         (void)json_array_append_new(json_object_get(update, "nodes"), line_pack(tool, node));
     }
     take_number(tool, "--batch", update, "batch");
+    take_number(tool, "--hold", update, "hold_ms");
     timeouts_pack(tool, update);
     return mu_job_options_read_time(tool, "--at", update, "start_ms");
 }
@@ -179,13 +181,36 @@ forecast_check(struct mu_tool *tool, const struct mu_update_plan_input *pending)
     return MU_TOOL_OK;
 }
 
+static void
+boot_warn(struct mu_tool *tool, const struct mu_update *update)
+{
+    struct mu_connection *ipc;
+    json_t *machines = NULL;
+
+    if (mu_client_open(tool, &ipc)) {
+        return;
+    }
+    machines = mu_machines_ask(tool, ipc, NULL, &machines) ? NULL : machines;
+    mu_connection_close(ipc);
+    for (uint32_t i = 0; i < update->nodes_count; i++) {
+        const char *name = update->nodes[i].name;
+        const json_t *facts = json_object_get(mu_field_find(machines, "node", name), "facts");
+
+        if (json_is_false(json_object_get(facts, "starts_at_boot"))) {
+            mu_tool_warn(tool, "node \"%s\" would not rejoin after its reboot, because Muster does "
+                               "not start at boot; run \"muster cluster enable\" on that node", name);
+        }
+    }
+    json_decref(machines);
+}
+
 /* 'state' has the new update, before its first step. */
 static int
 start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coordinator)
 {
     struct mu_arena *arena = &tool->arena;
     const struct mu_update update = mu_update_step_select_nodes(arena, state);
-    struct mu_update_step_input input = {
+    struct mu_procedure_input input = {
         .state = state,
         .snapshot = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena)};
     struct mu_update_plan_input pending;
@@ -199,11 +224,18 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
         if (update.nodes[i].phase == MU_UPDATE_NODE_SKIPPED) {
             mu_tool_warn(tool, "node \"%s\" would be skipped: %s", update.nodes[i].name,
                          update.nodes[i].reason);
+        } else if (tool->is_dry_run &&
+                   mu_field_number(mu_live_node(status, update.nodes[i].name), "tasks") > 0) {
+            mu_tool_warn(tool, "job tasks would delay the drain of node \"%s\"; see \"muster job "
+                               "list\"", update.nodes[i].name);
         }
     }
     if (update.options.batch_size > 1 && state->remotes_count == 0) {
         mu_tool_warn(tool, "option \"--batch\" has no effect without remote nodes, because members "
                            "are updated one at a time; omit it");
+    }
+    if (update.options.reboot.size > 0) {
+        boot_warn(tool, &update);
     }
     mu_drain_role_warn_mixed(tool, true);
     input.facts = mu_hazard_read(json_object_get(status, "cluster"), arena);

@@ -12,6 +12,7 @@
 
 #include "base/attr.h"
 #include "base/span.h"
+#include "tools/common/admission.h"
 #include "tools/common/tool.h"
 #include "tools/setup/machine.h"
 
@@ -36,7 +37,7 @@ MU_NODISCARD int mu_setup_remote_destroy(struct mu_tool *tool);
 /* Removes the node 'name', which 'status' lists, and which has passed the checks that all nodes
  * share. */
 MU_NODISCARD int mu_setup_remote_remove(struct mu_tool *tool, const json_t *status,
-                                        const char *name);
+                                        struct mu_admission *admission);
 
 /* Has all remote and guest nodes that are online destroy themselves once they are disconnected. */
 MU_NODISCARD int mu_setup_remote_dismiss_all(struct mu_tool *tool);

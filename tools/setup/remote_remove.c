@@ -112,8 +112,9 @@ wait_unlisted(struct mu_tool *tool, struct removal *removal)
 }
 
 int
-mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, const char *name)
+mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, struct mu_admission *admission)
 {
+    const char *name = admission->node;
     const json_t *node = mu_live_node(status, name);
     struct removal removal = {.name = name, .guest = mu_field_text(node, "container")};
     bool is_online = mu_field_is_true(node, "online");
@@ -139,7 +140,7 @@ mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, const char *n
     if (!tool->message) {
         tool->message = mu_text_make(&tool->arena, "muster cluster remove %s", name);
     }
-    code = is_online ? mu_setup_remove_drain(tool, name) : MU_TOOL_OK;
+    code = is_online ? mu_setup_remove_drain(tool, admission) : MU_TOOL_OK;
     is_retired = !code && is_online && dismiss(tool, name);
     code = code ? code : mu_cib_edit_run(tool, entry_delete, &removal);
     if (!code) {

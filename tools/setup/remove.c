@@ -26,6 +26,7 @@ struct removal {
     const char *fencing_warning;         /* About self-fencing, or null. */
     bool is_moving;                      /* --move */
     uint32_t id; /* Corosync's, which the file need not state. */
+    struct mu_admission admission;
     bool is_online;
 };
 
@@ -77,6 +78,12 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
                             "these resources first, or use --move",
                             name, services);
     }
+    if (mu_field_number(node, "tasks") > 0 && !is_moving) {
+        return mu_tool_fail(tool,
+                            "cannot remove node \"%s\": it is running job tasks; drain the node "
+                            "first, or use --move",
+                            name);
+    }
     return MU_TOOL_OK;
 }
 
@@ -115,9 +122,22 @@ message_make(struct mu_tool *tool, const char *name)
     return mu_setup_message(tool, mu_text_make(&tool->arena, "muster cluster remove %s", name));
 }
 
-int
-mu_setup_remove_drain(struct mu_tool *tool, const char *name)
+static int
+removal_admit(struct mu_tool *tool, struct mu_admission *admission)
 {
+    const char *refusal = mu_admission_request(tool, admission);
+
+    return refusal ? mu_tool_fail(tool, "cannot remove node \"%s\": %s; check \"muster status\", and "
+                                        "try again later", admission->node, refusal)
+                   : MU_TOOL_OK;
+}
+
+/* The renewal stops the removal if a node was fenced during the drain. */
+int
+mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
+{
+    const char *name = admission->node;
+
     if (mu_setup_machine_run(
             (const char *[]){"muster", "-q", message_make(tool, name), "node", "drain", name, NULL},
             false)) {
@@ -126,7 +146,7 @@ mu_setup_remove_drain(struct mu_tool *tool, const char *name)
                             "the cause, run \"muster node drain %s\"",
                             name, name);
     }
-    return MU_TOOL_OK;
+    return removal_admit(tool, admission);
 }
 
 /* Corosync does not lower the expected votes below those of its members, so the
@@ -231,7 +251,8 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     const char *message = message_make(tool, name);
     struct mu_errbuf err;
 
-    if (removal->is_online && removal->is_moving && mu_setup_remove_drain(tool, name)) {
+    if (removal->is_online && removal->is_moving &&
+        mu_setup_remove_drain(tool, &removal->admission)) {
         return MU_TOOL_FAILED;
     }
     if (mu_setup_members_change(
@@ -283,15 +304,20 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = node_check(tool, status, argv[0], removal.is_moving);
     }
+    removal.admission = (struct mu_admission){
+        .kind = MU_PROCEDURE_REMOVAL, .node = argv[0], .duration_ms = LEAVE_MS + RELOAD_MS};
+    removal.is_online = mu_field_is_true(mu_live_node(status, argv[0]), "online");
+    if (!code && removal.is_online) {
+        code = removal_admit(tool, &removal.admission);
+    }
     if (!code && (mu_field_is(mu_live_node(status, argv[0]), "kind", "remote") ||
                   mu_field_is(mu_live_node(status, argv[0]), "kind", "guest"))) {
-        code = mu_setup_remote_remove(tool, status, argv[0]);
+        code = mu_setup_remote_remove(tool, status, &removal.admission);
+        mu_admission_release(tool, &removal.admission, MU_PROCEDURE_FINISH);
         json_decref(status);
         return code;
     }
     removal.id = (uint32_t)mu_field_number(mu_live_node(status, argv[0]), "id");
-    removal.is_online =
-        mu_field_is_true(mu_live_node(status, argv[0]), "online");
     json_decref(status);
     if (!code) {
         code = edit_check(tool, &removal);
@@ -308,6 +334,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     } else if (!code) {
         code = node_remove(tool, &removal);
     }
+    mu_admission_release(tool, &removal.admission, MU_PROCEDURE_FINISH);
     if (!code && removal.warning) {
         mu_tool_warn(tool, "%s", removal.warning);
     }

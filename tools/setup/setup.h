@@ -9,6 +9,7 @@
 
 #include "base/attr.h"
 #include "model/ringconf.h"
+#include "tools/common/admission.h"
 #include "tools/common/tool.h"
 
 /* The commands, by file. Each returns an exit code. */
@@ -39,7 +40,7 @@ const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
                                   const char *node, bool is_unmanaged);
 
 /* Moves all resources off the node 'name'. Returns an exit code. */
-MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, const char *name);
+MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission);
 
 /* Lets machines join this member for a time (0: the usual one), in the
  * background, and prints what to say on the first of them. Returns an exit

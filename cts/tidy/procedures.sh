@@ -1,0 +1,29 @@
+#!/bin/sh
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# Fails when code bypasses the entry point of procedures (lib/procedure/procedure_step.h) or their
+# admission rule, or when recovery could wait for a procedure.
+#
+# usage: procedures.sh; srcdir as make sets it.
+
+set -eu
+cd "${srcdir:-.}"
+status=0
+
+# restrict PATTERN ALLOWED_PATHS PROBLEM
+restrict() {
+    if grep -rlE --include='*.[ch]' "$1" lib daemon tools | grep -vE "^($2)" >&2; then
+        echo "in these files: $3" >&2
+        status=1
+    fi
+}
+
+restrict '\<mu_(update_step|update_review|balance_step|balance_step_compute)\(' \
+    'lib/procedure/|lib/whatif/balance_auto|tools/common/load_preview' 'call mu_procedure_step()'
+restrict '\<mu_procedure_step\(' 'lib/procedure/|daemon/services/procedure_runner' \
+    'one adapter drives all procedures'
+restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
+    'lib/(job|procedure|api|show)/|tools/' 'the daemon and recovery know no kind of procedure'
+restrict 'procedures\.current' 'lib/(job|procedure)/' \
+    'call mu_procedure_find() or mu_procedure_find_conflict()'
+exit $status

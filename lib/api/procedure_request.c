@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/procedure_request.h"
+
+#include <errno.h>
+
+#include "base/text.h"
+#include "procedure/procedure_inspect.h"
+#include "replica/feature.h"
+#include "replica/job_scene.h"
+#include "show/balance.h"
+
+enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10 };
+
+static const char *
+text_of(const json_t *json, const char *key)
+{
+    return json_string_value(json_object_get(json, key));
+}
+
+/* Returns the action, or -EINVAL. */
+static int
+fields_read(const json_t *json, const struct mu_authorize_client *client, struct mu_arena *arena,
+            struct mu_procedure_request *request)
+{
+    static const char *const actions[] = {"start", "finish", "cancel", "check"};
+    const char *name = text_of(json, "node");
+    const struct mu_state_node *node = name ? mu_state_find_node_by_name(client->state, name) : NULL;
+    int action = ACTION_CHECK;
+
+    *request = (struct mu_procedure_request){
+        .kind = MU_PROCEDURE_KINDS_COUNT - 1,
+        .owner = (uint64_t)json_integer_value(json_object_get(json, "owner")),
+        .node = node ? node->name : "",
+        .duration_ms = json_integer_value(json_object_get(json, "duration_ms")),
+        .change = {.config_epoch = client->state->config_epoch + 1,
+                   .user = client->who->user,
+                   .balance = mu_show_balance_read_change(json_object_get(json, "move"), arena)}};
+    while (action >= 0 && !mu_text_equal_or_null(actions[action], text_of(json, "action"))) {
+        action--;
+    }
+    while (request->kind > MU_PROCEDURE_UPDATE &&
+           !mu_text_equal_or_null(mu_procedure_kind_name(request->kind), text_of(json, "kind"))) {
+        request->kind--;
+    }
+    if (action < 0 || request->kind == MU_PROCEDURE_UPDATE ||
+        request->owner == MU_PROCEDURE_OWNER_CLUSTER) {
+        return -EINVAL;
+    }
+    request->action = action == ACTION_CHECK ? MU_PROCEDURE_START : (enum mu_procedure_action)action;
+    return action == MU_PROCEDURE_START &&
+                   (!node || request->duration_ms <= 0 || request->duration_ms > INT32_MAX ||
+                    (request->kind == MU_PROCEDURE_BALANCE) !=
+                        (request->change.balance.action == MU_BALANCE_MOVE))
+               ? -EINVAL
+               : action;
+}
+
+/* A fencing is part of the plan only for a drill. */
+static int
+start_admit(const struct mu_state *state, const struct mu_procedure_request *request,
+            struct mu_arena *arena, struct mu_errbuf *err)
+{
+    const struct mu_procedure first = mu_procedure_find(&state->jobs, state->wall_ms);
+    const char *conflict = mu_procedure_find_conflict(&state->jobs, request, state->wall_ms, arena);
+    const char *fencing = first.owner == request->owner && first.kind != MU_PROCEDURE_DRILL
+                              ? mu_procedure_find_fencing(arena, state, first.started_ms)
+                              : NULL;
+
+    if (conflict || fencing) {
+        mu_errbuf_set(err, "%s", conflict ? conflict : fencing);
+        return conflict ? -EBUSY : -ECANCELED;
+    }
+    return 0;
+}
+
+int
+mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *client,
+                          struct mu_arena *arena, struct mu_job_entry *ret_entry,
+                          struct mu_errbuf *err)
+{
+    const struct mu_state *state = client->state;
+    struct mu_procedure_request request;
+    const int action = fields_read(json, client, arena, &request);
+    int error;
+
+    *ret_entry = mu_procedure_make_entry(request, arena);
+    if (action < 0 || ret_entry->update.size > ENTRY_SIZE_MAX) {
+        mu_errbuf_set(err, "invalid action, kind, owner, node, duration or move of a procedure; see "
+                           "muster-api(7)");
+        return -EINVAL;
+    }
+    error = request.action == MU_PROCEDURE_START ? start_admit(state, &request, arena, err) : 0;
+    if (error) {
+        return error;
+    }
+    return action != ACTION_CHECK && (!client->view || client->view->is_writer) &&
+           mu_state_level(state) >= MU_FEATURE_PROCEDURE && !mu_job_scene_why_unstored(state, arena);
+}

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "job/procedure.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+#include "job/job_private.h"
+
+static bool
+is_current(const struct mu_procedure *procedure, int64_t wall_ms)
+{
+    return procedure->kind != MU_PROCEDURE_NONE && wall_ms < procedure->until_ms;
+}
+
+struct mu_procedure
+mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms)
+{
+    const struct mu_update *update = &jobs->update;
+
+    if (is_current(&jobs->procedures.current, wall_ms)) {
+        return jobs->procedures.current;
+    }
+    if (mu_update_is_open(update) && update->started_ms != 0) {
+        return (struct mu_procedure){
+            .kind = MU_PROCEDURE_UPDATE, .node = "", .started_ms = update->started_ms};
+    }
+    return (struct mu_procedure){.node = ""};
+}
+
+static bool
+empties_node(enum mu_procedure_kind kind)
+{
+    return kind == MU_PROCEDURE_DRAIN || kind == MU_PROCEDURE_REMOVAL;
+}
+
+static bool
+is_own(const struct mu_procedure *procedure, const struct mu_procedure_request *request)
+{
+    return procedure->kind == request->kind && procedure->owner == request->owner;
+}
+
+/* A drain adds nothing to a procedure that is emptying the same node. */
+static bool
+is_nested(const struct mu_jobs *jobs, const struct mu_procedure *first,
+          const struct mu_procedure_request *request)
+{
+    return request->kind == MU_PROCEDURE_DRAIN &&
+           (mu_update_is_drained(&jobs->update, request->node) ||
+            (first->kind == MU_PROCEDURE_REMOVAL && strcmp(first->node, request->node) == 0));
+}
+
+/* A drain or a removal can be the remedy for an update that is stuck between two batches. It also
+ * replaces an earlier one of its node, whose command might have been killed. */
+const char *
+mu_procedure_find_conflict(const struct mu_jobs *jobs, const struct mu_procedure_request *request,
+                           int64_t wall_ms, struct mu_arena *arena)
+{
+    const struct mu_procedure first = mu_procedure_find(jobs, wall_ms);
+
+    if (first.kind == MU_PROCEDURE_NONE || is_own(&first, request) ||
+        is_nested(jobs, &first, request)) {
+        return NULL;
+    }
+    if (empties_node(request->kind) &&
+        ((first.kind == MU_PROCEDURE_UPDATE && !mu_update_has_active_node(&jobs->update)) ||
+         (empties_node(first.kind) && strcmp(first.node, request->node) == 0))) {
+        return NULL;
+    }
+    return mu_procedure_describe(&first, arena);
+}
+
+bool
+mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wall_ms)
+{
+    const struct mu_procedure *drain = &jobs->procedures.current;
+
+    return drain->kind == MU_PROCEDURE_DRAIN && strcmp(drain->node, node) == 0 &&
+           wall_ms >= drain->started_ms / 2 + drain->until_ms / 2;
+}
+
+const char *
+mu_procedure_kind_name(enum mu_procedure_kind kind)
+{
+    static const char *const names[] = {"none", "update", "balance", "drain", "removal", "drill"};
+
+    return names[kind];
+}
+
+const char *
+mu_procedure_describe(const struct mu_procedure *procedure, struct mu_arena *arena)
+{
+    static const char *const titles[] = {"no procedure", "a cluster update", "load balancing",
+                                         "a drain",      "a removal",        "a live drill"};
+
+    return *procedure->node ? mu_text_make(arena, "%s is in progress on node \"%s\"",
+                                           titles[procedure->kind], procedure->node)
+                            : mu_text_make(arena, "%s is in progress", titles[procedure->kind]);
+}
+
+/* More changes than the revision log holds would have no revision. */
+static void
+change_add(const struct mu_job_work *work, struct mu_procedure_change change)
+{
+    struct mu_procedures *record = &work->jobs->procedures;
+    const uint32_t first = record->changes_count >= MU_REVISIONS_COUNT_MAX;
+    struct mu_procedure_change *changes =
+        mu_arena_new(work->arena, struct mu_procedure_change, record->changes_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = first; i < record->changes_count; i++) {
+        changes[count++] = record->changes[i];
+    }
+    change.wall_ms = work->entry->wall_ms;
+    changes[count++] = change;
+    record->changes = changes;
+    record->changes_count = count;
+}
+
+static void
+change_withdraw(struct mu_procedures *record)
+{
+    record->changes_count -=
+        record->current.kind == MU_PROCEDURE_BALANCE && record->changes_count > 0;
+}
+
+static struct mu_job_answer
+start_apply(const struct mu_job_work *work, const struct mu_procedure_request *request)
+{
+    struct mu_jobs *jobs = work->jobs;
+    const int64_t wall_ms = work->entry->wall_ms;
+    const struct mu_procedure first = mu_procedure_find(jobs, wall_ms);
+    const char *conflict = mu_procedure_find_conflict(jobs, request, wall_ms, work->scratch);
+
+    /* This voids a step of the update that was computed without this procedure. */
+    jobs->update.serial += mu_update_is_open(&jobs->update);
+    if (conflict) {
+        return mu_job_refuse(work, -EBUSY, "%s", conflict);
+    }
+    if (is_nested(jobs, &first, request)) {
+        return mu_job_done();
+    }
+    if (is_own(&first, request)) {
+        change_withdraw(&jobs->procedures);
+    }
+    jobs->update.baseline.is_met = false;
+    jobs->procedures.current =
+        (struct mu_procedure){.kind = request->kind,
+                              .owner = request->owner,
+                              .node = request->node,
+                              .started_ms = is_own(&first, request) ? first.started_ms : wall_ms,
+                              .until_ms = wall_ms + request->duration_ms};
+    if (request->kind == MU_PROCEDURE_BALANCE) {
+        change_add(work, request->change);
+    }
+    return mu_job_done();
+}
+
+struct mu_job_answer
+mu_job_procedure_apply(const struct mu_job_work *work)
+{
+    struct mu_procedures *record = &work->jobs->procedures;
+    struct mu_procedure_request request = {0};
+    struct mu_reader reader;
+
+    mu_reader_init(&reader, work->entry->update);
+    mu_procedure_visit_request(&(struct mu_archive){.reader = &reader, .arena = work->arena},
+                               &request);
+    if (!mu_reader_is_done(&reader) || request.kind <= MU_PROCEDURE_UPDATE ||
+        request.duration_ms < 0 || request.duration_ms > INT32_MAX) {
+        return mu_job_refuse(work, -EBADMSG, "invalid request for a procedure");
+    }
+    if (request.action == MU_PROCEDURE_START) {
+        return start_apply(work, &request);
+    }
+    if (is_own(&record->current, &request)) {
+        if (request.action == MU_PROCEDURE_CANCEL) {
+            change_withdraw(record);
+        }
+        record->current = (struct mu_procedure){0};
+    }
+    return mu_job_done();
+}

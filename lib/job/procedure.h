@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_JOB_PROCEDURE_H
+#define MU_JOB_PROCEDURE_H
+
+/* Records the procedure in progress, and decides whether another one is admitted.
+ *
+ * A procedure is a planned disruption. Its record is in the job table, so it is as durable as a job
+ * and commits together with jobs; lib/procedure computes its steps. An update has its progress in
+ * update.h, and waits for any other procedure.
+ *
+ * Invariants: at most one procedure disrupts the cluster at a time. Every procedure but an update
+ * expires. Neither the scheduler nor fencing reads this record, so recovery never waits for it.
+ * Below MU_FEATURE_PROCEDURE the record is empty, and an empty record is not encoded. */
+
+#include "load/move.h"
+#include "wire/archive.h"
+
+struct mu_jobs;
+struct mu_job_entry;
+
+enum mu_procedure_kind {
+    MU_PROCEDURE_NONE,
+    MU_PROCEDURE_UPDATE,
+    MU_PROCEDURE_BALANCE,
+    MU_PROCEDURE_DRAIN,
+    MU_PROCEDURE_REMOVAL,
+    MU_PROCEDURE_DRILL,
+    MU_PROCEDURE_KINDS_COUNT,
+};
+
+enum {
+    MU_PROCEDURE_OWNER_CLUSTER = 0,
+    MU_PROCEDURE_BALANCE_MS = 600000, /* The duration of MU_PROCEDURE_BALANCE. */
+};
+
+struct mu_procedure {
+    enum mu_procedure_kind kind;
+    uint64_t owner;     /* A number that its client has chosen, or MU_PROCEDURE_OWNER_CLUSTER. */
+    const char *node;   /* The node that resources leave; can be empty. */
+    int64_t started_ms; /* Wall clock. */
+    int64_t until_ms;   /* Wall clock of its expiry. */
+};
+
+/* A change of load balancing. It is stored before its revision, and counts only together with it. */
+struct mu_procedure_change {
+    int64_t config_epoch; /* Of the revision. */
+    const char *user;     /* The author of the revision. */
+    int64_t wall_ms;
+    struct mu_balance_change balance;
+};
+
+struct mu_procedures {
+    struct mu_procedure current; /* Never an update. Read it with mu_procedure_find(). */
+    /* Oldest first. During MU_PROCEDURE_BALANCE, the last one is that procedure's. */
+    struct mu_procedure_change *changes;
+    uint32_t changes_count;
+};
+
+enum mu_procedure_action {
+    MU_PROCEDURE_START, /* Also renews a procedure of the same owner. */
+    MU_PROCEDURE_FINISH,
+    MU_PROCEDURE_CANCEL, /* As FINISH, but the procedure's change was not made. */
+};
+
+/* The content of MU_JOB_ENTRY_PROCEDURE. */
+struct mu_procedure_request {
+    enum mu_procedure_action action;
+    enum mu_procedure_kind kind;
+    uint64_t owner;
+    const char *node;
+    int64_t duration_ms;
+    struct mu_procedure_change change; /* For the start of MU_PROCEDURE_BALANCE. */
+};
+
+/* Returns the procedure in progress at 'wall_ms', an update included; its kind can be NONE. */
+struct mu_procedure mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms);
+
+/* The admission rule. Returns the description of the procedure that 'request' must wait for, or
+ * null. */
+const char *mu_procedure_find_conflict(const struct mu_jobs *jobs,
+                                       const struct mu_procedure_request *request, int64_t wall_ms,
+                                       struct mu_arena *arena);
+
+/* Tells whether the tasks on 'node' must stop now, so that its drain meets the deadline. */
+bool mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wall_ms);
+
+/* Return the name that muster-api(7) documents, and one human-readable line. */
+const char *mu_procedure_kind_name(enum mu_procedure_kind kind);
+const char *mu_procedure_describe(const struct mu_procedure *procedure, struct mu_arena *arena);
+
+/* procedure_codec.c */
+
+/* Tells whether there is anything for mu_procedure_visit() to encode. */
+bool mu_procedure_has_record(const struct mu_jobs *jobs);
+
+/* Visits this record and that of the update. */
+void mu_procedure_visit(struct mu_archive *archive, struct mu_jobs *jobs);
+
+void mu_procedure_visit_request(struct mu_archive *archive, struct mu_procedure_request *request);
+
+/* Returns the entry for 'request', on 'arena'. */
+struct mu_job_entry mu_procedure_make_entry(struct mu_procedure_request request,
+                                            struct mu_arena *arena);
+
+/* Tells whether 'entry' needs MU_FEATURE_PROCEDURE. Release 0.3 cannot decode such an entry. */
+bool mu_procedure_is_gated(const struct mu_job_entry *entry);
+
+#endif /* MU_JOB_PROCEDURE_H */

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "procedure/procedure_inspect.h"
+
+#include <string.h>
+
+#include "base/map.h"
+#include "base/text.h"
+
+const struct mu_procedure_work *
+mu_procedure_list_work(struct mu_arena *arena, const struct mu_state *state,
+                       const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+{
+    const struct mu_status *status = snapshot->status;
+    const struct mu_jobs *jobs = &state->jobs;
+    struct mu_procedure_work *work =
+        mu_arena_new(arena, struct mu_procedure_work, status->nodes_count + 1);
+    struct mu_map tasks; /* By node ID. */
+
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        if (plan->before[i].node != MU_PLAN_NONE) {
+            work[plan->before[i].node].resource = plan->before[i].resource;
+        }
+    }
+    mu_map_init(&tasks, arena);
+    for (uint32_t i = 0; i < jobs->runs_count; i++) {
+        *mu_map_at(&tasks, jobs->runs[i].node_id) +=
+            !mu_update_is_command(&jobs->update, jobs->runs[i].job);
+    }
+    for (uint32_t i = 0; jobs->runs_count > 0 && i < status->nodes_count; i++) {
+        const struct mu_state_node *node = mu_state_find_node_by_name(state, status->nodes[i].name);
+
+        work[i].tasks_count = node ? mu_map_find(&tasks, node->id) : 0;
+    }
+    return work;
+}
+
+const char *
+mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state, int64_t since_ms)
+{
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        const struct mu_state_node *node = mu_state_find_node(state, fence->target_id);
+
+        if (node && fence->asked_wall_ms > since_ms && fence->asked_wall_ms <= state->wall_ms &&
+            fence->state != MU_FENCE_CANCELLED && strcmp(fence->action, "on") != 0) {
+            return mu_text_make(arena, "node \"%s\" had to be fenced", node->name);
+        }
+    }
+    return NULL;
+}
+
+const struct mu_procedure_change *
+mu_procedure_find_change(const struct mu_state *state, const struct mu_revision *revision)
+{
+    const struct mu_procedures *record = &state->jobs.procedures;
+    const struct mu_revision_author *author = &revision->author;
+
+    for (uint32_t i = record->changes_count; i > 0; i--) {
+        const struct mu_procedure_change *change = &record->changes[i - 1];
+
+        if (change->config_epoch == revision->config_epoch && author->writer != MU_WRITER_AGENT &&
+            author->wall_ms - MU_PROCEDURE_BALANCE_MS < change->wall_ms &&
+            strcmp(change->user, author->user) == 0) {
+            return change;
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_PROCEDURE_PROCEDURE_INSPECT_H
+#define MU_PROCEDURE_PROCEDURE_INSPECT_H
+
+/* Answers the questions about the cluster that all procedures share, and that the status shows.
+ *
+ * Invariant: updates, drains and removals take a node for empty only as defined here. Results are
+ * on 'arena'. */
+
+#include "replica/state.h"
+
+/* What runs on a node. */
+struct mu_procedure_work {
+    const char *resource; /* One of its active resources, or null. */
+    uint32_t tasks_count; /* Of jobs, without the command that an update waits for. */
+};
+
+static inline bool
+mu_procedure_is_empty(const struct mu_procedure_work *work)
+{
+    return !work->resource && work->tasks_count == 0;
+}
+
+/* Returns one entry for each node of 'snapshot', which is that of 'state' and of 'plan'. */
+const struct mu_procedure_work *mu_procedure_list_work(struct mu_arena *arena,
+                                                       const struct mu_state *state,
+                                                       const struct mu_snapshot *snapshot,
+                                                       const struct mu_plan *plan);
+
+/* Describes a fencing that has started after the wall clock 'since_ms', or returns null. */
+const char *mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state,
+                                      int64_t since_ms);
+
+/* Returns the change of load balancing that 'revision' has made, or null. */
+const struct mu_procedure_change *mu_procedure_find_change(const struct mu_state *state,
+                                                           const struct mu_revision *revision);
+
+#endif /* MU_PROCEDURE_PROCEDURE_INSPECT_H */

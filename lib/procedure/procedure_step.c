@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "procedure/procedure_step.h"
+
+#include "procedure/balance_step.h"
+#include "procedure/update_step.h"
+#include "replica/job_scene.h"
+#include "replica/safety.h"
+
+enum {
+    POLL_MS = 1000,
+    CLIENT_GRACE_MS = 30000, /* For a client to make its first change. */
+};
+
+typedef struct mu_procedure_step step_function(struct mu_arena *arena,
+                                               const struct mu_procedure_input *input);
+
+static struct mu_procedure_step
+end_make(struct mu_arena *arena, const struct mu_procedure_input *input,
+         enum mu_procedure_action action)
+{
+    const struct mu_procedure *current = &input->state->jobs.procedures.current;
+    const struct mu_procedure_request request = {
+        .action = action, .kind = current->kind, .owner = current->owner};
+
+    return (struct mu_procedure_step){.entry = mu_procedure_make_entry(request, arena)};
+}
+
+static bool
+is_client_late(const struct mu_state *state)
+{
+    return state->wall_ms - state->jobs.procedures.current.started_ms > CLIENT_GRACE_MS;
+}
+
+/* A resource that is still on the node of an idle cluster will not move. */
+static struct mu_procedure_step
+drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    const struct mu_state *state = input->state;
+    const struct mu_state_node *node =
+        mu_state_find_node_by_name(state, state->jobs.procedures.current.node);
+    bool is_over = !node || node->state != MU_NODE_STATE_ACTIVE;
+
+    if (!is_over) {
+        is_over = mu_safety_is_said_of(state, node, "standby")
+                      ? input->is_idle && !mu_safety_has_runs(state, node->id)
+                      : is_client_late(state);
+    }
+    return is_over ? end_make(arena, input, MU_PROCEDURE_FINISH) : (struct mu_procedure_step){0};
+}
+
+static struct mu_procedure_step
+removal_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    return mu_state_find_node_by_name(input->state, input->state->jobs.procedures.current.node)
+               ? (struct mu_procedure_step){0}
+               : end_make(arena, input, MU_PROCEDURE_FINISH);
+}
+
+static struct mu_procedure_step
+move_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    const struct mu_state *state = input->state;
+    struct mu_procedure_step step = {0};
+
+    if (!input->is_idle || state->proposal.is_present) {
+        return step;
+    }
+    if (mu_balance_step_is_committed(state)) {
+        return end_make(arena, input, MU_PROCEDURE_FINISH);
+    }
+    if (state->jobs.procedures.current.owner != MU_PROCEDURE_OWNER_CLUSTER) {
+        return is_client_late(state) ? end_make(arena, input, MU_PROCEDURE_CANCEL) : step;
+    }
+    step = mu_balance_step_compute(arena, input);
+    if (step.entry.update.size + step.request.xml.size == 0) {
+        step.entry = end_make(arena, input, MU_PROCEDURE_CANCEL).entry;
+    }
+    return step;
+}
+
+static struct mu_procedure_step
+expiry_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    return end_make(arena, input, MU_PROCEDURE_FINISH);
+}
+
+/* Returns the function that the coordinator must call now, or null. A kind without a function is
+ * directed by its client. */
+static step_function *
+function_find(const struct mu_procedure_input *input)
+{
+    static step_function *const functions[MU_PROCEDURE_KINDS_COUNT] = {
+        [MU_PROCEDURE_BALANCE] = move_step,
+        [MU_PROCEDURE_DRAIN] = drain_step,
+        [MU_PROCEDURE_REMOVAL] = removal_step};
+    const struct mu_state *state = input->state;
+    const struct mu_procedure *current = &state->jobs.procedures.current;
+
+    if (!input->is_coordinator || !state->is_quorate || !state->is_complete ||
+        mu_job_scene_has_entry(state, MU_JOB_ENTRY_PROCEDURE, 0)) {
+        return NULL;
+    }
+    return current->kind != MU_PROCEDURE_NONE && state->wall_ms >= current->until_ms
+               ? expiry_step
+               : functions[current->kind];
+}
+
+static bool
+is_update_due(const struct mu_procedure_input *input)
+{
+    return input->is_coordinator && mu_update_step_is_due(input->state);
+}
+
+bool
+mu_procedure_is_open(const struct mu_state *state)
+{
+    return mu_update_is_open(&state->jobs.update) ||
+           state->jobs.procedures.current.kind != MU_PROCEDURE_NONE;
+}
+
+struct mu_procedure_poll
+mu_procedure_poll(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    struct mu_procedure_poll poll = mu_balance_step_poll(arena, input);
+
+    if (function_find(input) || is_update_due(input)) {
+        poll.need = MU_PROCEDURE_NEED_STEP;
+    }
+    poll.interval_ms = mu_procedure_is_open(input->state) ? POLL_MS : poll.interval_ms;
+    return poll;
+}
+
+/* An update that waits for another procedure still has steps, such as its abort. */
+struct mu_procedure_step
+mu_procedure_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    step_function *const function = function_find(input);
+    struct mu_procedure_step step = {0};
+
+    if (is_update_due(input)) {
+        step = mu_update_step(arena, input);
+    } else if (!function && mu_balance_step_poll(arena, input).need == MU_PROCEDURE_NEED_ANALYSIS) {
+        step = mu_balance_step_compute(arena, input);
+    }
+    if (function && step.entry.update.size == 0) {
+        step = function(arena, input);
+    }
+    step.version = input->state->version;
+    step.reviewed_ms = step.reviewed_ms != 0 ? step.reviewed_ms : input->reviewed_ms;
+    return step;
+}
+
+bool
+mu_procedure_step_is_valid(const struct mu_procedure_step *step,
+                           const struct mu_procedure_input *input)
+{
+    return (input->is_coordinator || step->entry.update.size + step->request.xml.size == 0) &&
+           (!step->is_disruptive || input->state->version == step->version);
+}
+
+void
+mu_procedure_step_visit(struct mu_archive *archive, struct mu_procedure_step *step)
+{
+    struct mu_request *request = &step->request;
+
+    mu_job_entry_visit(archive, &step->entry);
+    request->type = MU_REQUEST_CONFIG;
+    mu_archive_text(archive, &request->user);
+    mu_archive_text(archive, &request->program);
+    mu_archive_text(archive, &request->message);
+    mu_archive_text(archive, &request->base_revision);
+    mu_archive_u32(archive, &request->objects_count);
+    mu_archive_span(archive, &request->xml);
+    mu_archive_bool(archive, &step->is_warning);
+    mu_archive_bool(archive, &step->is_disruptive);
+    mu_archive_u64(archive, &step->version);
+    mu_archive_text(archive, &step->notice.node);
+    mu_archive_text(archive, &step->notice.text);
+    mu_archive_text(archive, &step->notice.next);
+    mu_archive_i64(archive, &step->reviewed_ms);
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "procedure/update_review.h"
+
+#include "base/text.h"
+#include "base/time.h"
+#include "procedure/procedure_inspect.h"
+#include "replica/feature.h"
+#include "whatif/update_return.h"
+#include "whatif/verdict.h"
+
+/* With more nodes, only single failures are simulated, because each batch waits for the result. */
+enum { FULL_AUDIT_NODES_MAX = 9 };
+
+static const struct mu_verdict *
+verdict_make(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    struct mu_audit audit = *mu_audit_make_with(arena, input->snapshot, &input->facts);
+
+    while (input->snapshot->status->nodes_count > FULL_AUDIT_NODES_MAX && audit.events_count > 0 &&
+           audit.events[audit.events_count - 1].kind != MU_AUDIT_NODE) {
+        audit.events_count--;
+    }
+    return mu_verdict_make(arena, &audit, NULL);
+}
+
+static void
+update_pause(struct mu_update *next, const char *cause)
+{
+    next->state = MU_UPDATE_PAUSED;
+    next->baseline.is_violated = true;
+    next->waiting = cause;
+}
+
+/* Returns the wall clock at which the hold time after the last batch ends. */
+static int64_t
+hold_end_ms(const struct mu_update *update)
+{
+    int64_t end_ms = 0;
+
+    for (uint32_t i = 0; update->options.hold_ms > 0 && i < update->nodes_count; i++) {
+        const int64_t own_ms = update->nodes[i].since_ms + update->options.hold_ms;
+
+        if (update->nodes[i].phase == MU_UPDATE_NODE_DONE && own_ms > end_ms) {
+            end_ms = own_ms;
+        }
+    }
+    return end_ms;
+}
+
+/* Tolerance can return by itself, as when a standby becomes synchronous. */
+static void
+tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input,
+                  struct mu_update *next, int64_t hold_ms)
+{
+    struct mu_update_baseline *baseline = &next->baseline;
+    const int64_t wall_ms = input->state->wall_ms;
+    const struct mu_verdict *verdict =
+        baseline->has_tolerance && baseline->tolerance == 0 ? NULL : verdict_make(arena, input);
+
+    if (verdict && !baseline->has_tolerance) {
+        baseline->has_tolerance = true;
+        baseline->tolerance = verdict->tolerates;
+    }
+    if (!verdict || verdict->tolerates >= baseline->tolerance) {
+        baseline->is_met = true;
+        next->changed_ms = wall_ms; /* The timeout of the next batch starts now. */
+        return;
+    }
+    next->waiting = mu_text_make(arena, "the cluster tolerated %u node failure%s before, and now %s",
+                                 baseline->tolerance, baseline->tolerance == 1 ? "" : "s",
+                                 verdict->text);
+    if (wall_ms - next->changed_ms > hold_ms + next->options.wait_timeout_ms) {
+        update_pause(next, next->waiting);
+    }
+}
+
+/* The audit is a step of its own, because a step that drains is void if it takes too long. */
+bool
+mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
+                 struct mu_update *next, bool has_pending)
+{
+    const struct mu_state *state = input->state;
+    struct mu_update_baseline *baseline = &next->baseline;
+    const char *failure = NULL;
+    char end[MU_TIME_SIZE];
+
+    if (mu_state_level(state) < MU_FEATURE_PROCEDURE || (!has_pending && !baseline->has_tolerance)) {
+        return true;
+    }
+    if (baseline->since_ms == 0) {
+        baseline->since_ms = state->wall_ms;
+    } else if (has_pending) {
+        failure = mu_procedure_find_fencing(arena, state, baseline->since_ms);
+        failure = failure ? failure
+                          : mu_update_return_find_failure(arena, input->snapshot, baseline->since_ms);
+    }
+    if (failure) {
+        update_pause(next, failure);
+    } else if (has_pending && state->wall_ms < hold_end_ms(next)) {
+        mu_time_format(hold_end_ms(next), end);
+        next->waiting = mu_text_make(arena, "the hold time (--hold) ends at %s", end);
+    } else if (!baseline->is_met) {
+        tolerance_compare(arena, input, next, has_pending ? next->options.hold_ms : 0);
+    } else {
+        return true;
+    }
+    return false;
+}
