@@ -81,13 +81,16 @@ class RollingUpgrade(test_database.DatabaseTest):
         lab.has_daemon = False
         return lab
 
-    def prepare_lab(self):
-        agents = "/usr/lib/ocf/resource.d/heartbeat"
+    def start_old_release(self):
         for node in self.lab.nodes:
             for path in PROGRAMS:
                 self.lab.shell(node, f"mv {path} {path}.new &&"
                                f" cp {self.folder}/{os.path.basename(path)} {path}")
             self.lab.start_daemon(node)
+
+    def prepare_lab(self):
+        agents = "/usr/lib/ocf/resource.d/heartbeat"
+        self.start_old_release()
         for agent in "pgsql", "IPaddr2":
             self.lab.install_agent(agent, RECORDER.format(
                 log=f"{self.folder}/calls", agent=f"{agents}/{agent}"))
@@ -175,6 +178,43 @@ class RollingUpgrade(test_database.DatabaseTest):
         self.assertEqual(len(writes), writes[-1] - first_write + 1, "a write was refused")
         self.assertEqual([call for call in self.lines("calls")[seen:]
                           if call.split()[2] not in HARMLESS], [])
+        self.assertEqual(self.lab.events("power-asked"), [])
+
+
+class UpdateAcrossReleases(RollingUpgrade):
+    test_no_service_is_touched_and_each_job_runs_once = None
+
+    def prepare_lab(self):
+        self.start_old_release()
+        self.lab.wait_online()
+
+    def switch(self, node, is_new):
+        for path in PROGRAMS:
+            source = f"{path}.new" if is_new else f"{self.folder}/{os.path.basename(path)}"
+            self.lab.shell(node, f"rm {path} && cp {source} {path}")
+        self.restart(node)
+
+    def test_a_paused_update_continues(self):
+        self.good("configure", "load", "update", "-", "--wait", text=(
+            "primitive power stonith:fence_lab\nrsc_defaults resource-stickiness=100\n" +
+            "".join(f"primitive on-{node} ocf:heartbeat:Dummy\nlocation at-{node} on-{node} 1: {node}\n"
+                    for node in self.lab.nodes)))
+        self.good("cluster", "update", "--detach", "--", "sh", "-c",
+                  'uname -n >>"$0/runs"; until rm "$0/go"; do sleep 0.2; done', self.folder)
+        for count, nodes, is_new in (1, self.lab.nodes, True), (2, ["node3"], False):
+            self.lab.wait(lambda count=count: len(self.lines("runs")) == count, "the command runs")
+            self.good("cluster", "update", "--pause")
+            for node in nodes:
+                self.switch(node, is_new)
+            self.lab.run("node1", "touch", f"{self.folder}/go")
+            self.good("cluster", "update", "--resume", "--detach")
+        self.lab.wait(lambda: len(self.lines("runs")) == 3, "the last command runs")
+        self.lab.run("node1", "touch", f"{self.folder}/go")
+        self.good("cluster", "update", "--status", "--follow")
+        self.assertCountEqual(self.lines("runs"), self.lab.nodes)
+        for node in self.lab.nodes:
+            self.assertEqual(self.resource(f"on-{node}")["nodes"], [node])
+        self.good("node", "drain", "node2")
         self.assertEqual(self.lab.events("power-asked"), [])
 
 
