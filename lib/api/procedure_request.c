@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "base/text.h"
+#include "base/field.h"
 #include "procedure/procedure_inspect.h"
 #include "replica/feature.h"
 #include "replica/job_scene.h"
@@ -11,35 +11,29 @@
 
 enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10 };
 
-static const char *
-text_of(const json_t *json, const char *key)
-{
-    return json_string_value(json_object_get(json, key));
-}
-
 /* Returns the action, or -EINVAL. */
 static int
 fields_read(const json_t *json, const struct mu_authorize_client *client, struct mu_arena *arena,
             struct mu_procedure_request *request)
 {
     static const char *const actions[] = {"start", "finish", "cancel", "check"};
-    const char *name = text_of(json, "node");
+    const char *name = mu_field_text(json, "node");
     const struct mu_state_node *node = name ? mu_state_find_node_by_name(client->state, name) : NULL;
     int action = ACTION_CHECK;
 
     *request = (struct mu_procedure_request){
         .kind = MU_PROCEDURE_KINDS_COUNT - 1,
-        .owner = (uint64_t)json_integer_value(json_object_get(json, "owner")),
+        .owner = (uint64_t)mu_field_number(json, "owner"),
         .node = node ? node->name : "",
-        .duration_ms = json_integer_value(json_object_get(json, "duration_ms")),
+        .duration_ms = mu_field_number(json, "duration_ms"),
         .change = {.config_epoch = client->state->config_epoch + 1,
                    .user = client->who->user,
                    .balance = mu_show_balance_read_change(json_object_get(json, "move"), arena)}};
-    while (action >= 0 && !mu_text_equal_or_null(actions[action], text_of(json, "action"))) {
+    while (action >= 0 && !mu_field_is(json, "action", actions[action])) {
         action--;
     }
     while (request->kind > MU_PROCEDURE_UPDATE &&
-           !mu_text_equal_or_null(mu_procedure_kind_name(request->kind), text_of(json, "kind"))) {
+           !mu_field_is(json, "kind", mu_procedure_kind_name(request->kind))) {
         request->kind--;
     }
     if (action < 0 || request->kind == MU_PROCEDURE_UPDATE ||

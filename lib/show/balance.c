@@ -3,26 +3,19 @@
 
 #include <string.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "model/writers.h"
 #include "whatif/balance_needs.h"
 
-static const char *
-text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text ? text : "";
-}
-
 static struct mu_balance_end
 end_read(const json_t *json, struct mu_arena *arena)
 {
     return (struct mu_balance_end){
-        mu_arena_strdup(arena, text_of(json, "node")),
-        (int16_t)json_integer_value(json_object_get(json, "percent")),
-        (int16_t)json_integer_value(json_object_get(json, "expected_percent"))};
+        mu_arena_strdup(arena, mu_field_text_or(json, "node", "")),
+        (int16_t)mu_field_number(json, "percent"),
+        (int16_t)mu_field_number(json, "expected_percent")};
 }
 
 struct mu_balance_change
@@ -42,7 +35,7 @@ mu_show_balance_read_change(const json_t *json, struct mu_arena *arena)
         move.members[move.members_count++] = mu_arena_strdup(arena, id ? id : "");
     }
     move.resource = move.members[0];
-    move.metric = strcmp(text_of(json, "metric"), mu_balance_need_name(MU_BALANCE_CPU)) == 0
+    move.metric = strcmp(mu_field_text_or(json, "metric", ""), mu_balance_need_name(MU_BALANCE_CPU)) == 0
                       ? MU_BALANCE_CPU
                       : MU_BALANCE_MEMORY;
     move.from = end_read(json_object_get(json, "from"), arena);
@@ -60,14 +53,14 @@ mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
 
     json_array_foreach(json_object_get(revisions, "revisions"), i, one)
     {
-        const enum mu_writer_kind writer = mu_writers_parse(text_of(one, "writer"));
+        const enum mu_writer_kind writer = mu_writers_parse(mu_field_text_or(one, "writer", ""));
         struct mu_balance_revision revision = {
-            .name = text_of(one, "revision"),
-            .user = text_of(one, "by"),
-            .legacy_message = writer == MU_WRITER_UNKNOWN ? text_of(one, "message") : NULL,
+            .name = mu_field_text_or(one, "revision", ""),
+            .user = mu_field_text_or(one, "by", ""),
+            .legacy_message = writer == MU_WRITER_UNKNOWN ? mu_field_text_or(one, "message", "") : NULL,
             .change = mu_show_balance_read_change(json_object_get(one, "balance"), arena)};
 
-        if (mu_time_parse(text_of(one, "at"), &revision.wall_ms) < 0) {
+        if (mu_time_parse(mu_field_text_or(one, "at", ""), &revision.wall_ms) < 0) {
             revision.wall_ms = 0;
         }
         if (writer != MU_WRITER_AGENT) {
