@@ -13,14 +13,6 @@ action_plan(int64_t delay_ms, struct action action)
 }
 
 static void
-trouble_add(struct trouble *trouble, uint32_t kind, int64_t duration_ms)
-{
-    int64_t *until_ms[] = {&trouble->hung_ms, &trouble->failing_ms, &trouble->slow_ms};
-
-    *until_ms[kind % 3] = world.now_ms + duration_ms;
-}
-
-static void
 cut(struct machine *machine, const struct action *action)
 {
     network_cut(1U << machine->index, action->other, action->duration_ms);
@@ -43,7 +35,7 @@ isolate(struct machine *machine, const struct action *action)
     network_cut(1U << machine->index, ALL, action->duration_ms);
     network_cut(ALL, 1U << machine->index, action->duration_ms);
     for (uint32_t i = 0; i < DISKS_MAX; i++) {
-        trouble_add(&machine->paths[i], action->other % 2, action->duration_ms);
+        trouble_start(&machine->paths[i], action->other % 2, world.now_ms + action->duration_ms);
     }
 }
 
@@ -138,7 +130,7 @@ boot(struct machine *machine, const struct action *action)
 static void
 store_spoil(struct machine *machine, const struct action *action)
 {
-    trouble_add(&machine->store, world_below(3), action->duration_ms);
+    trouble_start(&machine->store, world_below(3), world.now_ms + action->duration_ms);
 }
 
 static void
@@ -150,7 +142,7 @@ disks_spoil(struct machine *machine, const struct action *action)
     for (uint32_t i = 0; i < world.nodes_count; i++) {
         for (uint32_t k = 0; k < DISKS_MAX; k++) {
             if ((is_for_all || i == machine->index) && (action->other >> k & 1)) {
-                trouble_add(&world.machines[i].paths[k], kind, action->duration_ms);
+                trouble_start(&world.machines[i].paths[k], kind, world.now_ms + action->duration_ms);
             }
         }
     }

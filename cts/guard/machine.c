@@ -3,12 +3,12 @@
 
 #include "cts/guard/world.h"
 
-enum { MILLION = 1000000, BOOT_CLOCK_MS = 5000, RESET_MS_MAX = 40, CALM_MS = 270 };
+enum { BOOT_CLOCK_MS = 5000, RESET_MS_MAX = 40, CALM_MS = 270 };
 
 static int64_t
 clock_ms(const struct machine *machine)
 {
-    return BOOT_CLOCK_MS + (world.now_ms - machine->booted_ms) * machine->clock_ppm / MILLION;
+    return BOOT_CLOCK_MS + drift_to_clock(world.now_ms - machine->booted_ms, machine->drift_ppm);
 }
 
 static void
@@ -268,7 +268,7 @@ timer_set(struct machine *machine)
     if (due_ms == INT64_MAX) {
         return;
     }
-    delay_ms = (due_ms - clock_ms(machine)) * MILLION / machine->clock_ppm;
+    delay_ms = drift_to_true(due_ms - clock_ms(machine), machine->drift_ppm);
     delay_ms = delay_ms > 0 ? delay_ms : 0;
     if (machine->timer_ms == 0 || world.now_ms + delay_ms + 2 < machine->timer_ms) {
         delay_ms += world_between(1, world.is_rough && world_chance(5) ? 60 : 2);

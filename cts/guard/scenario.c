@@ -450,16 +450,17 @@ static void
 machine_make(uint32_t index)
 {
     struct machine *machine = &world.machines[index];
-    int64_t drift_ppm = world.is_rough ? 5000 : 100;
+    int64_t drift_ppm = world.is_rough ? HARDWARE_CLOCK_PPM_MAX : 100;
 
     machine->index = index;
     (void)mu_text_format(machine->name, sizeof(machine->name), "%c%u",
                          index < NODES_MAX ? 'n' : 'w', index % NODES_MAX + 1);
-    machine->clock_ppm = 1000000 + world_between(-1, 1) * drift_ppm;
+    machine->drift_ppm = world_between(-1, 1) * drift_ppm;
     machine->wants_work = world_chance(75);
     machine->watchdog.is_unkept = world_chance(world.is_rough ? 15 : 5);
     machine->watchdog.least_ms = world_chance(5) ? 2000 : 1000;
-    machine->watchdog.permille = world.is_rough ? 1000 + world_between(-1, 1) * 110 : 1000;
+    machine->watchdog.permille =
+        world.is_rough ? 1000 + world_between(-1, 1) * HARDWARE_WATCHDOG_PERMILLE_MAX : 1000;
     if (world_chance(10)) {
         machine->watchdog.timing = MU_GUARD_TIMING_UNTESTED;
         machine->watchdog.permille *= 2;

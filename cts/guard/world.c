@@ -157,8 +157,7 @@ event_handle(const struct event *event)
     case EVENT_START:
         machine_handle(event);
         break;
-    case EVENT_DISK_WRITE:
-    case EVENT_DISK_READ:
+    case EVENT_DISK_ACCESS:
     case EVENT_DISK_RESULT:
         disk_handle(event);
         break;

@@ -10,6 +10,7 @@
  * Invariant: a run depends on its seed alone. */
 
 #include "base/prng.h"
+#include "cts/guard/hardware.h"
 #include "guard/guard.h"
 
 enum {
@@ -41,8 +42,7 @@ enum event_type {
     EVENT_DISK_RESULT,
     EVENT_LEAVE,
     /* For its surroundings; they end with the process too. */
-    EVENT_DISK_WRITE,
-    EVENT_DISK_READ,
+    EVENT_DISK_ACCESS,
     EVENT_REPORT,
     EVENT_CONFIRMED,
     /* For a machine; they end with the boot. */
@@ -120,13 +120,6 @@ struct watchdog {
     int64_t broken_ms; /* Until then it cannot be opened or fed. */
 };
 
-/* Each trouble lasts until the time given. */
-struct trouble {
-    int64_t slow_ms;
-    int64_t hung_ms;
-    int64_t failing_ms;
-};
-
 /* Stalls or crashes a guard between two effects. */
 struct trap {
     bool is_set;
@@ -141,7 +134,7 @@ struct machine {
     bool is_on;
     uint32_t boot_epoch;
     int64_t booted_ms; /* Moved on by a pause. */
-    int64_t clock_ppm;
+    int64_t drift_ppm;
     int64_t paused_ms;
     int64_t reset_ms; /* When it was last reset by its guard or watchdog; 0: never. */
     bool wants_work;
@@ -202,7 +195,7 @@ struct world {
     struct config config;
     struct machine machines[MACHINES_MAX];
     struct network network;
-    struct mu_guard_disk_row disks[DISKS_MAX][NODES_MAX]; /* No node id: no heartbeat. */
+    struct shared_disk disks[DISKS_MAX];
     uint64_t ops_count;
     struct totals totals;
 };
