@@ -21,7 +21,7 @@
  *                          how such operations go from now on; the operation
  *                          "fence" means what a device does to power, or, with
  *                          "disks", to the disks of a node that runs on
- *   cut NODE, kill NODE, freeze NODE, thaw NODE
+ *   cut NODE...|all, kill NODE, freeze NODE, thaw NODE
  *                          power off; kill -9, stop and continue the daemon
  *   fence NODE TARGET [off|reboot]
  *                          a client of the node asks for a fencing
@@ -121,15 +121,19 @@ read_file(const char *path, size_t *ret_size)
 static uint32_t
 node_of(const struct script *script, const char *word)
 {
-    if (strcmp(word, "all") == 0) {
-        return 0;
-    }
     if (word[0] == 'n' && word[1] >= '1' && word[1] <= '7' && !word[2] &&
         (uint32_t)(word[1] - '0') <= script->sim->options.nodes_count) {
         return (uint32_t)(word[1] - '0');
     }
     refuse(script, "a node is n1, n2, ...");
     return 0;
+}
+
+/* Returns 0 for "all". */
+static uint32_t
+node_or_all(const struct script *script, const char *word)
+{
+    return strcmp(word, "all") == 0 ? 0 : node_of(script, word);
 }
 
 static int64_t
@@ -538,7 +542,7 @@ set_agent(struct script *script, char **words, unsigned count)
     struct mu_sim *sim = script->sim;
     struct mu_sim_trouble trouble = {
         .until_us = INT64_MAX,
-        .node = node_of(script, words[1]),
+        .node = node_or_all(script, words[1]),
         .resource = strcmp(words[2], "all") == 0
                         ? UINT32_MAX
                         : mu_sim_agent_resource(sim, words[2]),
@@ -582,16 +586,17 @@ set_links(struct script *script, char **words, unsigned count)
 }
 
 static void
-boot(struct script *script, char **words, unsigned count)
+switch_power(struct script *script, char **words, unsigned count,
+             void (*action)(struct mu_sim *, uint32_t))
 {
     struct mu_sim *sim = script->sim;
 
     for (unsigned i = 1; i < count; i++) {
-        uint32_t only = node_of(script, words[i]);
+        uint32_t only = node_or_all(script, words[i]);
 
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             if (only == 0 || only == node) {
-                mu_sim_node_power_on(sim, node);
+                action(sim, node);
             }
         }
     }
@@ -618,7 +623,7 @@ act(struct script *script, char **words, unsigned count)
 
     script->mark_us = sim->world.now_us;
     if (is_command(words, count, "boot", 2)) {
-        boot(script, words, count);
+        switch_power(script, words, count, mu_sim_node_power_on);
     } else if (is_command(words, count, "configure", 3)) {
         configure(script, words);
     } else if (is_command(words, count, "set", 5)) {
@@ -626,7 +631,7 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "agent", 5)) {
         set_agent(script, words, count);
     } else if (is_command(words, count, "cut", 2)) {
-        mu_sim_node_power_off(sim, node_of(script, words[1]));
+        switch_power(script, words, count, mu_sim_node_power_off);
     } else if (is_command(words, count, "install", 3)) {
         sim->nodes[node_of(script, words[1])].feature_level = (uint32_t)strtoul(words[2], NULL, 10);
     } else if (is_command(words, count, "damage", 2)) {
