@@ -212,6 +212,19 @@ publish(struct mu_core *core, const struct mu_state_node *self,
     (void)has_lasted(core, &own->sent, RESEND_MS);
 }
 
+/* A node that joins a minority without a lease will not get one soon. It must report that before
+ * resources are stopped in order to move here. */
+static bool
+is_joining_without_lease(const struct mu_core *core, const struct mu_state_node *self)
+{
+    const struct mu_guard_report *report = core->arming.report;
+
+    return report && report->state == MU_GUARD_NO_LEASE && !report->is_holding &&
+           mu_fence_lease_status(self).state == MU_LEASE_UNKNOWN && core->state.is_quorate &&
+           core->state.members_count > 1 &&
+           2 * core->state.members_count <= mu_state_count_voters(&core->state);
+}
+
 static void
 report_consider(struct mu_core *core, const struct mu_state_node *self)
 {
@@ -229,7 +242,8 @@ report_consider(struct mu_core *core, const struct mu_state_node *self)
     }
     if (!block) {
         own->blocked = (struct mu_instant){0};
-    } else if (!has_lasted(core, &own->blocked, is_busy ? MOVE_MS : SETTLE_MS)) {
+    } else if (!has_lasted(core, &own->blocked, is_busy ? MOVE_MS : SETTLE_MS) &&
+               !is_joining_without_lease(core, self)) {
         return;
     }
     publish(core, self, &status);
