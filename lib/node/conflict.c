@@ -105,8 +105,14 @@ mu_conflict_consider(struct mu_core *core)
         *conflict = (struct mu_core_conflict){0};
         return;
     }
+    /* Job batches can follow each other without a gap. They pause for a configuration that
+     * they have deferred, so it must be sent again as soon as the current batch is stored. */
+    if (state->proposal.is_present && state->is_config_waiting) {
+        conflict->due = core->now;
+        return;
+    }
     /* No deadline of its own: a TICK comes every second. */
-    if (state->is_complete && !state->proposal.is_present &&
+    if (state->is_complete && (!state->proposal.is_present || state->proposal.is_jobs) &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
         config.kept_index = mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE ? conflict->index : 0;
