@@ -142,7 +142,8 @@ disks_spoil(struct machine *machine, const struct action *action)
     for (uint32_t i = 0; i < world.nodes_count; i++) {
         for (uint32_t k = 0; k < DISKS_MAX; k++) {
             if ((is_for_all || i == machine->index) && (action->other >> k & 1)) {
-                trouble_start(&world.machines[i].paths[k], kind, world.now_ms + action->duration_ms);
+                trouble_start(&world.machines[i].paths[k], kind,
+                              world.now_ms + action->duration_ms);
             }
         }
     }

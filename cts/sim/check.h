@@ -197,6 +197,12 @@ void mu_check_live_lost(struct mu_sim *sim);
  * well, ends the run when it is, fails it when it takes too long. */
 void mu_check_live_begin(struct mu_sim *sim);
 
+/* Returns a node that has not failed for good. */
+uint32_t mu_check_live_observer(const struct mu_sim *sim);
+
+/* Returns true if the run has a stage that starts from a complete cluster. */
+bool mu_check_live_needs_all_nodes(const struct mu_sim *sim);
+
 /* The cluster is well: crashes nodes as the verdict allows, and ends the run. */
 void mu_check_verdict_begin(struct mu_sim *sim);
 

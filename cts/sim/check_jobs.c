@@ -170,6 +170,9 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
                         " and is alive on n%" PRIu32,
                         run->job, run->part, run->node, other->node);
         }
+        if (other->is_before_fork) {
+            continue;
+        }
         if (run->is_once) {
             mu_sim_fail(sim, "J4: part %" PRIu64 ".%" PRIu32 " is begun twice", run->job,
                         run->part);
@@ -275,7 +278,7 @@ is_node_on_standby(struct mu_sim *sim, const struct mu_state *state)
         version ? &sim->configs.versions[version - 1].wishes : NULL;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].is_remote && state->nodes[i].state != MU_NODE_STATE_ACTIVE) {
+        if (state->nodes[i].state != MU_NODE_STATE_ACTIVE) {
             return true;
         }
     }

@@ -29,11 +29,12 @@ living_count(const struct mu_sim *sim)
     return count;
 }
 
-/* The node whose view of the cluster is looked at. */
-static uint32_t
-witness(const struct mu_sim *sim)
+uint32_t
+mu_check_live_observer(const struct mu_sim *sim)
 {
-    return sim->survivor.node != 0 ? sim->survivor.node : sim->lease.victim == 1 ? 2 : 1;
+    uint32_t node = sim->survivor.node != 0 ? sim->survivor.node : 1;
+
+    return sim->nodes[node].is_dead ? node % sim->options.nodes_count + 1 : node;
 }
 
 /* Operators switch on what a fencing has switched off, and start what has
@@ -130,6 +131,9 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     if (!mu_core_is_idle(self->core)) {
         return wait_for(sim, node, "an empty plan");
     }
+    if (mu_sim_alert_is_missing(sim, node)) {
+        return wait_for(sim, node, "an alert about the membership (A1)");
+    }
     return true;
 }
 
@@ -161,7 +165,7 @@ struct census { /* Of the instances of one primitive. */
 static struct census
 census_take(struct mu_sim *sim, const char *name, int32_t monitor_s)
 {
-    const struct mu_state *state = mu_core_get_state(sim->nodes[witness(sim)].core);
+    const struct mu_state *state = mu_core_get_state(sim->nodes[mu_check_live_observer(sim)].core);
     uint32_t resource = mu_sim_agent_resource(sim, name);
     int64_t due_us = sim->world.now_us - monitor_s * INT64_C(1000000) - OVERDUE_US;
     struct census census = {0};
@@ -230,7 +234,7 @@ is_well(struct mu_sim *sim)
     }
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         if (!sim->nodes[node].is_dead && mu_core_get_coordinator(sim->nodes[node].core) !=
-            mu_core_get_coordinator(sim->nodes[witness(sim)].core)) {
+            mu_core_get_coordinator(sim->nodes[mu_check_live_observer(sim)].core)) {
             return wait_for(sim, node, "one coordinator");
         }
     }
@@ -240,12 +244,13 @@ is_well(struct mu_sim *sim)
     if (!sim->clients.has_cleaned) {
         return wait_for(sim, 0, "an acknowledged cleanup");
     }
-    state = mu_core_get_state(sim->nodes[witness(sim)].core);
+    state = mu_core_get_state(sim->nodes[mu_check_live_observer(sim)].core);
     version = mu_sim_config_recognise(sim, state->config_xml);
     if (version == 0) {
-        return wait_for(sim, witness(sim), "a known configuration");
+        return wait_for(sim, mu_check_live_observer(sim), "a known configuration");
     }
     wrong = mu_check_remote_end(sim, state, &sim->configs.versions[version - 1].wishes.remote);
+    wrong = wrong ? wrong : mu_sim_ticket_check(sim, state);
     if (wrong) {
         return wait_for(sim, 0, wrong);
     }
@@ -274,7 +279,7 @@ mu_check_live_begin(struct mu_sim *sim)
 static bool
 is_at_batch_limit(const struct mu_sim *sim)
 {
-    uint32_t node = witness(sim);
+    uint32_t node = mu_check_live_observer(sim);
     const struct mu_state *state =
         mu_sim_node_is_active(sim, node) ? mu_core_get_state(sim->nodes[node].core) : NULL;
     int32_t limit = state && state->config ? state->config->options.batch_limit : 0;
@@ -295,26 +300,38 @@ get_deadline(const struct mu_sim *sim)
     return since_us + sim->options.bound_us + sim->checks.limited_us;
 }
 
+/* Starts the next stage. Each needs the nodes that the previous ones have left. */
 static bool
 has_next_stage(struct mu_sim *sim)
 {
-    if (sim->remotes.machines) {
-        return mu_check_remote_advance(sim, mu_core_get_state(sim->nodes[witness(sim)].core));
+    const struct mu_state *state = mu_core_get_state(sim->nodes[mu_check_live_observer(sim)].core);
+
+    if (mu_sim_survivor_is_active(sim) && mu_sim_survivor_advance(sim)) {
+        return true;
     }
-    return sim->options.drill == MU_SIM_DRILL_LEASE
-               ? mu_sim_lease_advance(sim)
-               : sim->survivor.node != 0 && mu_sim_survivor_advance(sim);
+    if (mu_check_live_needs_all_nodes(sim) && sim->world.now_us < sim->options.calm_us + CALM_US) {
+        return true;
+    }
+    return (sim->remotes.machines && mu_check_remote_advance(sim, state)) ||
+           (mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) && mu_sim_lease_advance(sim));
+}
+
+bool
+mu_check_live_needs_all_nodes(const struct mu_sim *sim)
+{
+    return mu_sim_has(&sim->options, MU_SIM_REMOTE) ||
+           mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) || mu_sim_has(&sim->options, MU_SIM_VERDICT);
 }
 
 static void
 stage_end(struct mu_sim *sim)
 {
-    if (sim->options.drill == MU_SIM_DRILL_VERDICT) {
-        mu_check_verdict_begin(sim);
-    } else if (has_next_stage(sim)) {
+    if (has_next_stage(sim)) {
         sim->options.heal_us = sim->world.now_us;
         sim->checks.well_us = 0;
         mu_sim_world_after(&sim->world, CALM_US, (struct mu_sim_event){.handler = on_look});
+    } else if (mu_sim_has(&sim->options, MU_SIM_VERDICT)) {
+        mu_check_verdict_begin(sim);
     } else {
         sim->is_finished = true;
     }
@@ -340,7 +357,7 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
             tend(sim, node);
         }
         mu_check_remote_tend(sim);
-        if (sim->survivor.node != 0) {
+        if (mu_sim_survivor_is_active(sim)) {
             mu_sim_survivor_tend(sim);
         }
         if (sim->world.now_us > sim->options.heal_us + LOCKED_US &&
@@ -350,8 +367,9 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     if (sim->world.now_us > get_deadline(sim)) {
         mu_sim_fail(sim,
-                    "I6: %" PRId64 " s after everything was put right n%" PRIu32
+                    "%s: %" PRId64 " s after everything was put right n%" PRIu32
                     " still waits for %s",
+                    mu_sim_survivor_is_active(sim) ? "F1" : "I6",
                     sim->options.bound_us / 1000000, sim->checks.waits_node,
                     sim->checks.waits_for ? sim->checks.waits_for : "calm");
         return;

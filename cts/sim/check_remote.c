@@ -271,7 +271,7 @@ has_failure(const struct mu_state *state)
 void
 mu_check_remote_tend(struct mu_sim *sim)
 {
-    uint32_t member = sim->nodes[1].is_dead ? 2 : 1;
+    uint32_t member = mu_check_live_observer(sim);
 
     if (!sim->remotes.machines || sim->world.now_us % 10000000 >= 500000) {
         return;
@@ -317,9 +317,8 @@ takeover_begin(struct mu_sim *sim, const struct mu_state *state)
     uint32_t version = mu_sim_config_recognise(sim, state->config_xml);
     int64_t how = mu_sim_world_draw(&remotes->prng, 0, 2);
 
-    if (sim->options.nodes_count < 3 &&
-        (sim->options.ring.votes.kind != MU_SIM_QUORUM_TWO_NODE ||
-         sim->configs.versions[version - 1].wishes.standby != 0)) {
+    if (!mu_sim_votes_tolerates(sim, victim) ||
+        (sim->options.nodes_count < 3 && sim->configs.versions[version - 1].wishes.standby != 0)) {
         return false;
     }
     /* A service that is where it prefers to be has no reason to move. */

@@ -6,6 +6,7 @@
  * without an administrator. */
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "cts/sim/sim.h"
 #include "replica/state.h"
@@ -35,12 +36,13 @@ facts_make(struct mu_sim *sim, uint32_t judge, struct mu_arena *arena)
         mu_arena_new(arena, struct mu_audit_facts, 1);
     struct mu_audit_fault *faults =
         mu_arena_new(arena, struct mu_audit_fault, sim->options.nodes_count);
+    bool is_broken =
+        sim->checks.verdict.is_fencing_broken || sim->options.device != MU_SIM_LEASE_DEVICE_WORKS;
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         faults[node - 1] = (struct mu_audit_fault){
             .node = sim->nodes[node].name,
-            .fencing = sim->checks.verdict.is_fencing_broken ? "its check fails"
-                                                             : NULL,
+            .fencing = is_broken ? "its check fails" : NULL,
             .disk =
                 sim->nodes[node].disk.is_failed ? "its disk has failed" : NULL};
     }
@@ -98,9 +100,9 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
 }
 
 /* Returns the nodes to crash: a set as large as 'verdict' allows, or one that
- * it names. Nodes of the status are sorted by name, so n1 has index 0. */
+ * it names. */
 static uint32_t
-draw_victims(struct mu_sim *sim, const struct mu_verdict *verdict)
+draw_victims(struct mu_sim *sim, const struct mu_verdict *verdict, const struct mu_status *status)
 {
     uint32_t count =
         (uint32_t)mu_sim_world_draw(&sim->prng, 1, verdict->tolerates + 1);
@@ -109,10 +111,12 @@ draw_victims(struct mu_sim *sim, const struct mu_verdict *verdict)
     for (uint32_t i = 0; i < count && i < verdict->tolerates; i++) {
         mask |= 1U << draw_node(sim);
     }
-    for (uint32_t node = 1; mask == 0 && node <= sim->options.nodes_count;
-         node++) {
-        if (!sim->nodes[node].is_dead && !verdict->causes[node - 1]) {
-            mask = 1U << node;
+    for (uint32_t i = 0; mask == 0 && i < status->nodes_count; i++) {
+        for (uint32_t node = 1; !verdict->causes[i] && node <= sim->options.nodes_count; node++) {
+            if (!sim->nodes[node].is_dead &&
+                strcmp(sim->nodes[node].name, status->nodes[i].name) == 0) {
+                mask = 1U << node;
+            }
         }
     }
     return mask;
@@ -141,7 +145,8 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
                                                           facts_make(sim, judge, arena)))
                   .verdict;
     mu_sim_story_tell(sim, judge, "verdict: %s", verdict->text);
-    victims = draw_victims(sim, verdict);
+    mu_sim_feature_note(sim, MU_SIM_VERDICT);
+    victims = draw_victims(sim, verdict, snapshot->status);
     self->active_mask = running_mask(sim, false);
     self->promoted_mask = running_mask(sim, true);
     self->crashed_us = self->bad_us = sim->world.now_us;

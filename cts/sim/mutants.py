@@ -31,15 +31,10 @@ class Mutant(NamedTuple):
     name: str
     harm: str  # What the simulator must say, as a regular expression.
     edits: list[Edit]
+    features: str = "none"  # Exactly these are on; see sim_feature.h.
     first_seed: int = 1
 
 
-PAIR_SEED = 6500065
-MIXED_SEED = 10000001
-AGENTS_SEED = 600000001
-VERDICT_SEED = 700000001
-SURVIVOR_SEED = 800000001
-LEASE_SEED = 900000001
 KEEP_STRAYS = Edit("lib/node/storage.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
 BEGIN_ALONE = [
     Edit("lib/node/view.c", "if (view.members_count > 0) {", "if (false) {"),
@@ -57,11 +52,11 @@ MUTANTS = [
     Mutant("two-coordinators", "have both coordinated", [
         *BEGIN_ALONE,
         Edit("lib/node/view.c", "!is_expected && !is_of_others(core, &view)", "!is_expected"),
-        Edit("cts/sim/check_rings.c", "cold->victim != 0", "false")], MIXED_SEED),
+        Edit("cts/sim/check_rings.c", "cold->victim != 0", "false")], "all-scenes", 10000001),
     Mutant("unpromised-outranks", "S3: .* was acknowledged", [
         Edit("lib/node/gather.c", "return core->nodelist_count == 2;",
              "return core->nodelist_count == 0;")],
-        PAIR_SEED),
+        "guards,remote,guest-removal,late-quorum", 6500065),
     Mutant("notified-for-ever", "L1: |I6: ", [
         Edit("lib/sched/notify.c", "hearings = hearings_make(sched);", "hearings = {0};")]),
     Mutant("monitor-told-less", "tells it something else", [
@@ -70,29 +65,37 @@ MUTANTS = [
         Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
     Mutant("stopped-undiscovered", "S9: .* discovery is off", [
         Edit("lib/replica/removed.c", ": is_undiscovered(origin, state, node, removed->resource)",
-             ": false")], AGENTS_SEED),
+             ": false")], "agents,all-scenes"),
     Mutant("fenced-without-agent", "S9: healthy", [
         Edit("lib/replica/apply_result.c", "!is_only_suspected(apply->state, flight)", "true")],
-        AGENTS_SEED),
+        "agents,all-scenes"),
     Mutant("stopped-by-new-agent", "S9: healthy", [
-        Edit("lib/replica/runner.c", "    flight_keep_agent(state, flight);", "")], AGENTS_SEED),
+        Edit("lib/replica/runner.c", "    flight_keep_agent(state, flight);", "")], "agents,all-scenes"),
     Mutant("verdict-ignores-device", "V1: ", [
         Edit("lib/model/votes.c", "has_device && votes->nodes[i].has_device_vote", "has_device")],
-        VERDICT_SEED),
-    Mutant("survivor-waits", "I6: ", [
+        "qdevice,verdict"),
+    Mutant("survivor-waits", "F1: ", [
         Edit("lib/node/force.c", "(void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);", "")],
-        SURVIVOR_SEED),
-    Mutant("conflict-lost", "R1: .* is not kept", [
+        "force"),
+    Mutant("conflict-lost", "F2: .* is not kept", [
         Edit("lib/node/conflict.c", "is_in_history(core, xml, newest->index)", "true")],
-        SURVIVOR_SEED),
+        "force"),
+    Mutant("survivor-stays-armed", "F1: ", [
+        Edit("lib/node/arming.c", "return is_forced(core) ||", "return false ||")],
+        "qdevice,guards,force,room"),
+    # No rule is removed: this shows that the exception in sim_survivor.h is still needed.
+    Mutant("blind-majority", "G1: |S1: ", [], "guards,force,blind-majority"),
+    Mutant("ticket-unstored", "T1: ", [
+        Edit("lib/node/ticket_commit.c", "barrier_start(core, entry, MU_TICKET_STAGE_COMMIT);",
+             'finish(core, entry, 0, "done");')], "tickets,all-scenes"),
     Mutant("gate-open", "G3: ", [
         Edit("lib/node/arming.c", "    core->arming.work = MU_GUARD_WORK_SOME;\n"
-             "    return mu_arming_is_open(core);", "return true;")], LEASE_SEED),
+             "    return mu_arming_is_open(core);", "return true;")], "guards,node-loss,all-scenes"),
     Mutant("running-is-empty", "G1: |S1: |S2: ", [
         Edit("lib/node/work.c", "work = join(work, history_assess(state, node));", "")],
-        LEASE_SEED),
+        "guards,node-loss,all-scenes"),
     Mutant("failure-is-proof", "S1: |S2: ", [
-        Edit("lib/replica/fence_lease.c", "failure ? 1 : 0", "0")], LEASE_SEED),
+        Edit("lib/replica/fence_lease.c", "failure ? 1 : 0", "0")], "guards,node-loss,all-scenes"),
 ]
 
 
@@ -122,7 +125,8 @@ def build(mutant: Mutant, compiler: str, parts: str, folder: Path) -> Path:
 
 def first_harm(program: Path, mutant: Mutant, seeds_max: int) -> str | None:
     for first in range(mutant.first_seed, mutant.first_seed + seeds_max, BATCH):
-        done = subprocess.run([program, "--brief", "--seeds", f"{first}-{first + BATCH - 1}"],
+        done = subprocess.run([program, "--brief", "--features", mutant.features,
+                               "--seeds", f"{first}-{first + BATCH - 1}"],
                               capture_output=True, text=True, check=False, timeout=STEP_S)
         found = re.search(rf"^\d+: .*({mutant.harm}).*", done.stdout, re.M)
         if found:

@@ -24,6 +24,7 @@ enum {
     RUN_S_MAX = 60,    /* One run may take so long, then it hangs. */
     TWICE_STRIDE = 20, /* One in so many runs twice: same story? */
     FAILURES_SHOWN_MAX = 5,
+    THOUSAND_SEED = 6999001,
     TAIL_LINES = 80,
 };
 
@@ -35,6 +36,7 @@ struct board {
     char failure[512]; /* Likewise. */
     uint64_t virtual_ms, steps, ops, shots, proofs, rings, acked, digests, twice;
     uint64_t fingerprint; /* Sum of the hashes of all runs. */
+    struct mu_sim_feature_pairs pairs;
     unsigned char results[SEEDS_MAX];
 };
 
@@ -42,39 +44,67 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 
 /* What 'make check' runs: under sanitizers everything takes much longer. */
 #ifdef MU_SIM_SANITIZED
-static const char *const default_seeds[] = {"1-200", "6000001-6000030", "6500001-6500005",
-                                            "8000001-8000010", "8500001-8500010",
-                                            "10000001-10000020",
-                                            "500000001-500000020",
-                                            "600000001-600000010",
-                                            "700000001-700000010",
-                                            "800000001-800000010",
-                                            "900000001-900000020",
-                                            "1000000001-1000000020"};
+static const char default_seeds[] = "1-200";
+enum { DEFAULT_PAIRS_MIN = 0 };
 #else
-static const char *const default_seeds[] = {"1-1000", "6000001-6000150", "6500001-6500020",
-                                            "8000001-8000050", "8500001-8500050",
-                                            "10000001-10000100",
-                                            "500000001-500000200",
-                                            "600000001-600000060",
-                                            "700000001-700000060",
-                                            "800000001-800000060",
-                                            "900000001-900000150",
-                                            "1000000001-1000000100"};
+static const char default_seeds[] = "1-1000";
+enum { DEFAULT_PAIRS_MIN = 20 };
 #endif
 
-static struct board *board;
-static uint64_t *seeds;
-static uint32_t seeds_count;
+struct run {
+    uint64_t seed;
+    uint32_t features;
+    bool is_pinned; /* Its features are not drawn. */
+};
 
+static struct board *board;
+static struct run *seeds;
+static uint32_t seeds_count;
+static struct mu_sim_feature_choice choice;
+static uint32_t pairs_min;
+
+static uint32_t
+parse_features(const char *names)
+{
+    uint32_t set = 0;
+
+    if (!mu_sim_feature_parse(names, &set)) {
+        fprintf(stderr, "sim: unknown feature in '%s'; expected 'none' or some of %s\n", names,
+                mu_sim_feature_format(UINT32_MAX).text);
+        exit(2);
+    }
+    return set;
+}
+
+/* 'features' is null if they are to be drawn. */
 static void
-add_seed(uint64_t seed)
+add_seed(uint64_t seed, const char *features)
 {
     if (seeds_count == SEEDS_MAX) {
         fprintf(stderr, "sim: more than %d seeds\n", SEEDS_MAX);
         exit(2);
     }
-    seeds[seeds_count++] = seed;
+    seeds[seeds_count++] =
+        (struct run){seed, features ? parse_features(features) : 0, features != NULL};
+}
+
+static void
+draw_features(struct run *run)
+{
+    struct mu_sim_feature_choice own = choice;
+    uint32_t conflict;
+
+    if (run->is_pinned) {
+        own.on |= run->features;
+        own.off |= ~run->features;
+    }
+    conflict = mu_sim_feature_resolve(&own);
+    if (conflict != 0) {
+        fprintf(stderr, "sim: seed %" PRIu64 " would need '%s' both on and off; see cts/README\n",
+                run->seed, mu_sim_feature_format(conflict).text);
+        exit(2);
+    }
+    run->features = mu_sim_feature_draw(run->seed, own);
 }
 
 static void
@@ -90,11 +120,11 @@ add_range(const char *text)
         exit(2);
     }
     for (uint64_t seed = first; seed <= last; seed++) {
-        add_seed(seed);
+        add_seed(seed, NULL);
     }
 }
 
-/* A seed per line, then what it found. */
+/* A seed per line, then its features and what it found. */
 static void
 add_file(const char *path)
 {
@@ -110,7 +140,7 @@ add_file(const char *path)
         uint64_t seed = strtoull(line, &end, 10);
 
         if (end != line) {
-            add_seed(seed);
+            add_seed(seed, strtok_r(end, " \n", &end));
         }
     }
     fclose(file);
@@ -127,7 +157,7 @@ keep_scene(const char *number)
     for (uint32_t i = 0; i < seeds_count; i++) {
         struct mu_sim_options options;
 
-        mu_sim_draw_options(seeds[i], &options);
+        mu_sim_draw_options(seeds[i].seed, seeds[i].features, &options);
         if (options.scene == scene) {
             seeds[kept++] = seeds[i];
         }
@@ -148,7 +178,7 @@ add_shape(const char *name)
         fprintf(stderr, "sim: unknown shape '%s'; expected 'thousand'\n", name);
         exit(2);
     }
-    add_seed(MU_SIM_THOUSAND_SEED);
+    add_seed(THOUSAND_SEED, "guards,remote,thousand");
 }
 
 /* Once all options are read; 'scene' may be null. */
@@ -156,10 +186,14 @@ static void
 choose_seeds(const char *scene)
 {
     if (seeds_count == 0) {
-        add_file(MU_SIM_SOURCE "/cts/sim/seeds.txt");
-        for (size_t i = 0; i < sizeof(default_seeds) / sizeof(default_seeds[0]); i++) {
-            add_range(default_seeds[i]);
+        if ((choice.on | choice.off) == 0) {
+            add_file(MU_SIM_SOURCE "/cts/sim/seeds.txt");
+            pairs_min = pairs_min > 0 || scene ? pairs_min : DEFAULT_PAIRS_MIN;
         }
+        add_range(default_seeds);
+    }
+    for (uint32_t i = 0; i < seeds_count; i++) {
+        draw_features(&seeds[i]);
     }
     if (scene) {
         keep_scene(scene);
@@ -167,18 +201,19 @@ choose_seeds(const char *scene)
 }
 
 static struct mu_sim *
-make_run(uint64_t seed)
+make_run(struct run run)
 {
     struct mu_sim *sim = calloc(1, sizeof(*sim));
 
     mu_assert(sim);
-    mu_sim_draw_options(seed, &sim->options);
+    mu_sim_draw_options(run.seed, run.features, &sim->options);
     return sim;
 }
 
 static void
 count_run(const struct mu_sim *sim)
 {
+    mu_sim_feature_count_pairs(&board->pairs, sim->active_features);
     __atomic_add_fetch(&board->virtual_ms, (uint64_t)sim->world.now_us / 1000,
                        __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->fingerprint, sim->story.hash, __ATOMIC_RELAXED);
@@ -196,9 +231,9 @@ count_run(const struct mu_sim *sim)
 }
 
 static bool
-run_seed(uint64_t seed, bool is_twice)
+run_seed(struct run run, bool is_twice)
 {
-    struct mu_sim *sim = make_run(seed);
+    struct mu_sim *sim = make_run(run);
     bool has_passed = mu_sim_run(sim);
     uint64_t hash = sim->story.hash;
 
@@ -206,7 +241,7 @@ run_seed(uint64_t seed, bool is_twice)
     mu_sim_done(sim);
     free(sim);
     if (has_passed && is_twice) {
-        sim = make_run(seed);
+        sim = make_run(run);
         has_passed = mu_sim_run(sim) && sim->story.hash == hash;
         mu_sim_done(sim);
         free(sim);
@@ -216,12 +251,9 @@ run_seed(uint64_t seed, bool is_twice)
 }
 
 static unsigned
-run_s_max(uint64_t seed)
+run_s_max(struct run run)
 {
-    struct mu_sim_options options;
-
-    mu_sim_draw_options(seed, &options);
-    return options.remotes_count == MU_SIM_REMOTE_LARGE ? 20 * RUN_S_MAX : RUN_S_MAX;
+    return run.features >> MU_SIM_THOUSAND & 1 ? 20 * RUN_S_MAX : RUN_S_MAX;
 }
 
 static void
@@ -262,22 +294,14 @@ start_worker(void)
 static void
 run_all(unsigned jobs)
 {
-    unsigned running = 0;
+    int status;
 
     for (unsigned i = 0; i < jobs; i++) {
         (void)start_worker(); /* Children are waited for by any pid. */
-        running++;
     }
-    while (running > 0) {
-        int status;
-
-        if (wait(&status) < 0) {
-            break;
-        }
-        running--;
+    while (wait(&status) > 0) {
         if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
             (void)start_worker(); /* It died of its seed: take the next. */
-            running++;
         }
     }
 }
@@ -285,7 +309,7 @@ run_all(unsigned jobs)
 /* Runs a seed in a process of its own; 0 when it passes, else what kind of
  * failure it is. The story goes to 'path' if there is one. */
 static int
-run_alone(uint64_t seed, uint32_t skipped_mask, const char *path, bool detail)
+run_alone(struct run run, uint32_t skipped_mask, const char *path, bool detail)
 {
     int status;
     pid_t pid;
@@ -293,10 +317,10 @@ run_alone(uint64_t seed, uint32_t skipped_mask, const char *path, bool detail)
     fflush(stdout);
     pid = fork();
     if (pid == 0) {
-        struct mu_sim *sim = make_run(seed);
+        struct mu_sim *sim = make_run(run);
         bool has_passed;
 
-        alarm(run_s_max(seed));
+        alarm(run_s_max(run));
         sim->faults.skipped_mask = skipped_mask;
         if (path) {
             sim->story.file =
@@ -324,17 +348,17 @@ run_alone(uint64_t seed, uint32_t skipped_mask, const char *path, bool detail)
 
 /* Leaves out every fault without which the seed still fails. */
 static uint32_t
-shrink(uint64_t seed)
+shrink(struct run run)
 {
     uint32_t skipped = 0;
     int kind;
 
     board->faults_count = MU_SIM_FAULTS_MAX; /* Should it end in an assertion. */
-    kind = run_alone(seed, 0, NULL, false);
+    kind = run_alone(run, 0, NULL, false);
     for (uint32_t i = board->faults_count; i-- > 0;) {
         uint32_t tried = skipped | UINT32_C(1) << i;
 
-        if (run_alone(seed, tried, NULL, false) == kind) {
+        if (run_alone(run, tried, NULL, false) == kind) {
             skipped = tried;
         }
     }
@@ -383,43 +407,46 @@ print_commit(void)
 }
 
 static void
-explain(uint64_t seed)
+explain(struct run run)
 {
     struct mu_sim_options options;
-    uint32_t skipped = shrink(seed);
+    uint32_t skipped = shrink(run);
     char path[64];
 
-    mu_sim_draw_options(seed, &options);
-    (void)mu_text_format(path, sizeof(path), "sim-%" PRIu64 ".story", seed);
-    (void)run_alone(seed, skipped, path, false); /* It is known to fail. */
+    mu_sim_draw_options(run.seed, run.features, &options);
+    (void)mu_text_format(path, sizeof(path), "sim-%" PRIu64 ".story", run.seed);
+    (void)run_alone(run, skipped, path, false); /* It is known to fail. */
     printf("---- seed %" PRIu64 ": %" PRIu32 " nodes (%s), %" PRIu32
            " faults of which %d matter, ",
-           seed, options.nodes_count,
+           run.seed, options.nodes_count,
            mu_sim_votes_name(options.ring.votes.kind), board->faults_count,
            (int)board->faults_count - __builtin_popcount(skipped));
     print_commit();
     printf("\nthe end of %s:\n", path);
     print_tail(path);
-    printf("again: sim --story --seeds %" PRIu64 " --skip %#" PRIx32 "\n----\n",
-           seed, skipped);
+    printf("again: sim --story --seeds %" PRIu64 " --features %s --skip %#" PRIx32 "\n----\n",
+           run.seed, mu_sim_feature_format(run.features).text, skipped);
 }
 
 /* One line for a seed that fails, for many of them. */
 static void
-name_failure(uint64_t seed)
+name_failure(struct run run)
 {
     int status;
 
     memcpy(board->failure, "it aborts", sizeof("it aborts"));
-    status = run_alone(seed, 0, NULL, false);
-    printf("%" PRIu64 ": %s\n", seed,
-           status == 0 ? "another story the second time" : board->failure);
+    status = run_alone(run, 0, NULL, false);
+    printf("%" PRIu64 ": %s (--features %s)\n", run.seed,
+           status == 0 ? "another story the second time" : board->failure,
+           mu_sim_feature_format(run.features).text);
 }
 
 static int
 summarise(int64_t real_ms, bool is_brief)
 {
     uint32_t failed = 0;
+    bool is_covered = (seeds_count == 1 && pairs_min == 0) ||
+                      mu_sim_feature_report_pairs(&board->pairs, pairs_min);
 
     for (uint32_t i = 0; i < seeds_count; i++) {
         if (board->results[i] != RESULT_PASSED) {
@@ -435,7 +462,7 @@ summarise(int64_t real_ms, bool is_brief)
         printf("failed seeds:");
         for (uint32_t i = 0; i < seeds_count; i++) {
             if (board->results[i] != RESULT_PASSED) {
-                printf(" %" PRIu64, seeds[i]);
+                printf(" %" PRIu64, seeds[i].seed);
             }
         }
         printf("\n");
@@ -449,8 +476,8 @@ summarise(int64_t real_ms, bool is_brief)
            board->ops, board->shots, board->proofs, board->acked, board->digests,
            board->twice, board->fingerprint);
     printf("%" PRIu32 " passed, %" PRIu32 " failed\n", seeds_count - failed,
-           failed);
-    return failed > 0 ? 1 : 0;
+           failed + !is_covered);
+    return failed > 0 || !is_covered ? 1 : 0;
 }
 
 static int64_t
@@ -467,6 +494,10 @@ static const struct option long_options[] = {
     {"file", required_argument, NULL, 'f'},
     {"shape", required_argument, NULL, 'p'},
     {"scene", required_argument, NULL, 'c'},
+    {"with", required_argument, NULL, 'w'},
+    {"without", required_argument, NULL, 'o'},
+    {"features", required_argument, NULL, 'e'},
+    {"pairs-min", required_argument, NULL, 'm'},
     {"jobs", required_argument, NULL, 'j'},
     {"skip", required_argument, NULL, 'k'},
     {"story", no_argument, NULL, 't'},
@@ -474,6 +505,35 @@ static const struct option long_options[] = {
     {"brief", no_argument, NULL, 'b'},
     {NULL, 0, NULL, 0},
 };
+
+/* Handles the options that select runs. Returns false for any other. */
+static bool
+select_runs(int option, const char *value)
+{
+    switch (option) {
+    case 's':
+        add_range(value);
+        return true;
+    case 'f':
+        add_file(value);
+        return true;
+    case 'p':
+        add_shape(value);
+        return true;
+    case 'w':
+        choice.on |= parse_features(value);
+        return true;
+    case 'o':
+        choice.off |= parse_features(value);
+        return true;
+    case 'e':
+        choice.on |= parse_features(value);
+        choice.off |= ~parse_features(value);
+        return true;
+    default:
+        return false;
+    }
+}
 
 int
 main(int argc, char **argv)
@@ -493,15 +553,12 @@ main(int argc, char **argv)
     mu_assert(seeds);
     mu_assert(board != MAP_FAILED);
     while ((option = getopt_long(argc, argv, "", long_options, NULL)) != -1) {
+        if (select_runs(option, optarg)) {
+            continue;
+        }
         switch (option) {
-        case 's':
-            add_range(optarg);
-            break;
-        case 'f':
-            add_file(optarg);
-            break;
-        case 'p':
-            add_shape(optarg);
+        case 'm':
+            pairs_min = (uint32_t)strtoul(optarg, NULL, 10);
             break;
         case 'c':
             scene = optarg;
@@ -524,8 +581,9 @@ main(int argc, char **argv)
             break;
         default:
             fprintf(stderr, "usage: sim [--jobs N] [--brief] [--seeds A-B]... "
-                            "[--file FILE]... [--shape thousand] [--scene N] | "
-                            "--story|--detail --seeds N [--skip MASK]\n");
+                            "[--file FILE]... [--shape thousand] [--scene N] [--pairs-min N]\n"
+                            "       sim --story|--detail --seeds N [--skip MASK]\n"
+                            "Both take --with, --without or --features NAME[,NAME]...\n");
             return 2;
         }
     }

@@ -5,8 +5,8 @@
 /* Sim: does the cluster keep its promises whatever goes wrong?
  *
  * A whole cluster in one process, in virtual time: real cores, and models of
- * everything around them. One number, the seed, decides everything; the same
- * seed gives the same run. See muster-protocol(7) for what is checked.
+ * everything around them. The same seed with the same features gives the
+ * same run. See muster-protocol(7) for what is checked.
  *
  * Invariant: nothing here depends on the real time, the address of anything or
  * whether somebody reads the story. */
@@ -17,9 +17,11 @@
 #include "base/attr.h"
 #include "cts/sim/check.h"
 #include "cts/sim/sim_agent.h"
+#include "cts/sim/sim_alert.h"
 #include "cts/sim/sim_client.h"
 #include "cts/sim/sim_config.h"
 #include "cts/sim/sim_faults.h"
+#include "cts/sim/sim_feature.h"
 #include "cts/sim/sim_guard.h"
 #include "cts/sim/sim_job.h"
 #include "cts/sim/sim_lease.h"
@@ -30,19 +32,12 @@
 #include "cts/sim/sim_scenes.h"
 #include "cts/sim/sim_story.h"
 #include "cts/sim/sim_survivor.h"
+#include "cts/sim/sim_ticket.h"
 #include "cts/sim/sim_world.h"
-
-/* What a run plays beyond faults and changes. */
-enum mu_sim_drill {
-    MU_SIM_DRILL_NONE,
-    MU_SIM_DRILL_AGENTS,   /* See sim_partial.h. */
-    MU_SIM_DRILL_VERDICT,  /* See check_verdict.c. */
-    MU_SIM_DRILL_SURVIVOR, /* See sim_survivor.h. */
-    MU_SIM_DRILL_LEASE,    /* See sim_lease.h. */
-};
 
 struct mu_sim_options {
     uint64_t seed;
+    uint32_t features; /* See sim_feature.h. */
     uint32_t nodes_count;
     bool is_cloned;         /* For scripts: resources may run on all nodes. */
     bool has_exit_codes;    /* Agents that fail have more than one way to say so. */
@@ -51,13 +46,14 @@ struct mu_sim_options {
     int64_t faults_us;      /* Faults begin before this time. */
     int64_t heal_us;        /* Everything is put right now... */
     int64_t bound_us;       /* ...and must be well this much later. */
+    int64_t calm_us;        /* With a forced start, upgrades and outages go on until then. */
     int64_t watchdog_ms;
     uint32_t scene;   /* See sim_scenes.h; 0: none. */
     int64_t scene_us; /* When it begins. */
-    enum mu_sim_drill drill;
     struct mu_sim_ring_options ring;
     bool has_guards;      /* See sim_guard.h. */
     bool has_witness;     /* The configuration names it. */
+    uint32_t disks_count; /* Of SBD. */
     uint32_t loss_chance; /* Of each datagram of a guard, per thousand. */
     int32_t outage_s;     /* self-fencing-outage; 0: the default. */
     enum mu_sim_lease_device device;
@@ -81,17 +77,17 @@ struct mu_sim {
     struct mu_sim_guards guards;
     struct mu_sim_lease lease;
     struct mu_sim_remotes remotes;
+    struct mu_sim_tickets tickets;
+    struct mu_sim_alerts alerts;
     struct mu_check checks;
+    uint32_t active_features;
     bool is_failed;
     bool is_finished;
     char failure[512];
 };
 
-/* Seeds from this one on have the shape "thousand": 5 members and 1,000 remote nodes. */
-enum { MU_SIM_THOUSAND_SEED = 6999001 };
-
-/* Draws the options that belong to 'seed'. */
-void mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options);
+/* Draws the options that belong to 'seed' and a set of features. */
+void mu_sim_draw_options(uint64_t seed, uint32_t features, struct mu_sim_options *ret_options);
 
 /* Says what is wrong and ends the run. Only the first time counts. */
 MU_PRINTF(2, 3)

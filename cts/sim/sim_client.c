@@ -379,6 +379,8 @@ mu_sim_client_reply(struct mu_sim *sim, uint32_t node,
         mu_check_state_acked(sim, node, request->version);
     } else if (request->type == MU_REQUEST_CLEANUP) {
         clients->has_cleaned = true;
+    } else if (request->type == MU_REQUEST_FORCE_START) {
+        mu_sim_feature_note(sim, MU_SIM_FORCE);
     }
 }
 

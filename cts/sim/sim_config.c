@@ -297,6 +297,8 @@ write_resources(struct mu_sim *sim, struct mu_text_buffer *text)
          node++) {
         write_device(sim, text, node);
     }
+    mu_sim_lease_write_resources(sim, text);
+    mu_sim_ticket_write_resources(sim, text);
     mu_sim_partial_write_resources(sim, text);
     mu_sim_remote_write_resources(sim, text);
     mu_text_buffer_add(text, "</resources>");
@@ -405,6 +407,7 @@ write_constraints(struct mu_sim *sim, struct mu_text_buffer *text)
         mu_sim_world_chance(&sim->configs.override_prng, 600)) {
         write_override(sim, text);
     }
+    mu_sim_ticket_write_constraints(sim, text);
     mu_sim_partial_write_constraints(sim, text);
     mu_sim_remote_write_constraints(sim, text);
     mu_text_buffer_add(text, "</constraints>");
@@ -466,6 +469,7 @@ add_version(struct mu_sim *sim)
     write_resources(sim, &text);
     write_constraints(sim, &text);
     write_defaults(&configs->wishes, &text);
+    mu_sim_alert_write_config(sim, &text);
     mu_text_buffer_add(&text, "</configuration>");
     version->xml.data = (const unsigned char *)text.data;
     version->xml.size = text.length;
@@ -669,7 +673,8 @@ mu_sim_config_instances_max(const struct mu_sim *sim, uint32_t resource)
     uint32_t index = primitive_of(sim, resource);
     bool is_one = sim->configs.versions_count == 0 ? !sim->options.is_cloned
                                                     : index < COUNT;
-    uint32_t most = is_one ? 1 : UINT32_MAX;
+    bool is_ticketed = strcmp(sim->agents.names[resource], MU_SIM_TICKET_RESOURCE) == 0;
+    uint32_t most = is_one || is_ticketed ? 1 : UINT32_MAX;
 
     for (uint32_t i = 0; index < COUNT && i < sim->configs.versions_count;
          i++) {

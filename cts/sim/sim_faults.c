@@ -50,6 +50,7 @@ static const struct {
     [MU_SIM_FAULT_GUARD_LOSS] = {"guard-loss", 0},
     [MU_SIM_FAULT_WITNESS_KILL] = {"witness-kill", 0},
     [MU_SIM_FAULT_WITNESS_CUT] = {"witness-cut", 0},
+    [MU_SIM_FAULT_SBD] = {"sbd", 0},
     [MU_SIM_FAULT_REMOTE] = {"remote", 0},
 };
 
@@ -352,6 +353,7 @@ begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
     case MU_SIM_FAULT_GUARD_LOSS:
     case MU_SIM_FAULT_WITNESS_KILL:
     case MU_SIM_FAULT_WITNESS_CUT:
+    case MU_SIM_FAULT_SBD:
         mu_sim_lease_begin_fault(sim, fault);
         break;
     case MU_SIM_FAULT_REMOTE:
@@ -471,6 +473,7 @@ on_over(struct mu_sim *sim, const struct mu_sim_event *event)
     case MU_SIM_FAULT_GUARD_LOSS:
     case MU_SIM_FAULT_WITNESS_KILL:
     case MU_SIM_FAULT_WITNESS_CUT:
+    case MU_SIM_FAULT_SBD:
     case MU_SIM_FAULT_REMOTE:
     case MU_SIM_FAULT_COUNT:
         break; /* Over by themselves, or for good. */

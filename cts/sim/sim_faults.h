@@ -57,6 +57,7 @@ enum mu_sim_fault_kind {
     MU_SIM_FAULT_GUARD_LOSS, /* Half of a guard's datagrams are lost. */
     MU_SIM_FAULT_WITNESS_KILL,
     MU_SIM_FAULT_WITNESS_CUT, /* One node does not reach the witness. */
+    MU_SIM_FAULT_SBD,         /* Paths to SBD disks are slow, hang or fail. */
     MU_SIM_FAULT_REMOTE,      /* Of a remote node; see sim_remote.c. */
     MU_SIM_FAULT_COUNT,
 };

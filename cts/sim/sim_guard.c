@@ -164,6 +164,8 @@ mu_sim_guard_daemon_lost(struct mu_sim *sim, uint32_t node)
 void
 mu_sim_guard_daemon_started(struct mu_sim *sim, uint32_t node)
 {
+    const struct mu_sim_votes_options *votes = &sim->options.ring.votes;
+    bool is_shrinking = votes->kind == MU_SIM_QUORUM_LAST_MAN_STANDING;
     struct mu_site_node *nodes;
     struct mu_site *site;
 
@@ -172,12 +174,16 @@ mu_sim_guard_daemon_started(struct mu_sim *sim, uint32_t node)
     }
     nodes = mu_arena_new(&sim->world.arena, struct mu_site_node, sim->options.nodes_count);
     for (uint32_t i = 0; i < sim->options.nodes_count; i++) {
-        nodes[i] = (struct mu_site_node){i + 1, 1, sim->nodes[i + 1].name, {address_of(i + 1)}, 1};
+        nodes[i] = (struct mu_site_node){i + 1, 1 + votes->extra[i + 1], sim->nodes[i + 1].name,
+                                         {address_of(i + 1)}, 1};
     }
     site = mu_arena_new(&sim->world.arena, struct mu_site, 1);
     *site = (struct mu_site){.nodes = nodes,
                              .nodes_count = sim->options.nodes_count,
                              .detection_ms = sim->options.ring.detect_us_max / 1000,
+                             .tie_breaker_id =
+                                 is_shrinking || votes->kind == MU_SIM_QUORUM_TIE_BREAKER ? 1 : 0,
+                             .is_last_man_standing = is_shrinking,
                              .cluster = 1,
                              .key = key};
     link_tell(sim, node);
@@ -224,6 +230,38 @@ datagram_send(struct mu_sim *sim, uint32_t node, const struct mu_guard_datagram 
     if (to <= sim->options.nodes_count && is_delivered(sim, node, to)) {
         later(sim, to, mu_sim_world_draw_wide(&sim->guards.prng, 100, 5000), on_datagram,
               message_make(sim, datagram->bytes, node));
+    }
+}
+
+/* ---- The SBD disks ---- */
+
+static void on_disk(struct mu_sim *sim, const struct mu_sim_event *event);
+
+static void
+exchange_continue(struct mu_sim *sim, uint32_t node, struct exchange *exchange)
+{
+    int64_t delay_ms = exchange_draw_delay_ms(&sim->guards.items[node].paths[exchange->disk],
+                                              sim->world.now_us / 1000, &sim->guards.prng);
+
+    later(sim, node, delay_ms * 1000, on_disk, exchange);
+}
+
+static void
+on_disk(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    struct exchange *exchange = event->data;
+    const struct trouble *path = &sim->guards.items[event->node].paths[exchange->disk];
+
+    if (!is_current(sim, event)) {
+        return;
+    }
+    if (exchange_advance(exchange, &sim->guards.disks[exchange->disk],
+                         sim->world.now_us / 1000 < path->failing_ms, &sim->guards.prng)) {
+        mu_sim_feature_note(sim, MU_SIM_SBD);
+        step(sim, event->node,
+             (struct mu_guard_event){.type = MU_GUARD_EVENT_DISK, .disk = exchange->result});
+    } else {
+        exchange_continue(sim, event->node, exchange);
     }
 }
 
@@ -310,8 +348,9 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_guard_effect *effect)
         later(sim, node, 0, on_opened, NULL);
         break;
     case MU_GUARD_EFFECT_FEED:
-        self->fire_us = sim->world.now_us + self->timeout_ms * 1000;
-        later(sim, node, self->timeout_ms * 1000, on_watchdog, NULL);
+        self->fire_us = sim->world.now_us + self->timeout_ms * (1000 + self->late_permille);
+        mu_sim_feature_note(sim, MU_SIM_GUARDS);
+        later(sim, node, self->fire_us - sim->world.now_us, on_watchdog, NULL);
         break;
     case MU_GUARD_EFFECT_STOP:
     case MU_GUARD_EFFECT_CLOSE:
@@ -323,8 +362,10 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_guard_effect *effect)
     case MU_GUARD_EFFECT_TRACE:
         mu_sim_story_tell(sim, node, "  guard: %s", effect->trace.text);
         break;
-    case MU_GUARD_EFFECT_DANGER:
     case MU_GUARD_EFFECT_DISK:
+        exchange_continue(sim, node, exchange_new(&sim->world.arena, &effect->disk));
+        break;
+    case MU_GUARD_EFFECT_DANGER:
     case MU_GUARD_EFFECT_TEST:
     case MU_GUARD_EFFECT_RESET:
     case MU_GUARD_EFFECT_EXIT:
@@ -337,10 +378,13 @@ timer_arm(struct mu_sim *sim, uint32_t node)
 {
     struct mu_sim_guard *self = &sim->guards.items[node];
     int64_t due_ms = mu_guard_deadline(self->logic).ms;
-    int64_t at_us = due_ms == INT64_MAX ? -1 : (due_ms - 1) * 1000 + sim->nodes[node].booted_us;
+    int64_t at_us = -1;
 
-    if (due_ms != INT64_MAX && at_us < sim->world.now_us) {
-        at_us = sim->world.now_us;
+    if (due_ms != INT64_MAX) {
+        /* Rounded up, or the timer would fire early for ever. */
+        at_us = sim->nodes[node].booted_us + drift_to_true((due_ms - 1) * 1000, self->drift_ppm) +
+                (self->drift_ppm != 0);
+        at_us = at_us > sim->world.now_us ? at_us : sim->world.now_us;
     }
     if (at_us != self->timer_us && at_us >= 0) {
         later(sim, node, at_us - sim->world.now_us, on_timer, NULL);
@@ -352,9 +396,10 @@ static void
 step(struct mu_sim *sim, uint32_t node, struct mu_guard_event event)
 {
     struct mu_sim_guard *self = &sim->guards.items[node];
+    int64_t uptime_us = sim->world.now_us - sim->nodes[node].booted_us;
     bool is_fed = true;
 
-    event.now.ms = (sim->world.now_us - sim->nodes[node].booted_us) / 1000 + 1;
+    event.now.ms = drift_to_clock(uptime_us, self->drift_ppm) / 1000 + 1;
     while (is_fed) {
         struct mu_guard_effects effects;
 

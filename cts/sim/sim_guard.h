@@ -5,8 +5,8 @@
 /* Sim guard: a real guard beside each core, with its watchdog, and a witness.
  *
  * This tests what musterd adds to the lease protocol: the gate, the proof of emptiness and the
- * confirmation of a lease. Datagrams follow the links of the ring. There are no shared disks,
- * and all clocks run at the same rate.
+ * confirmation of a lease. Datagrams follow the links of the ring. The SBD disks and the drift of
+ * the guards' clocks are those of cts/guard/hardware.h.
  *
  * Invariant: without options.has_guards nothing here draws a number or queues an event. */
 
@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/prng.h"
+#include "cts/guard/hardware.h"
 #include "cts/sim/sim_members.h"
 #include "guard/guard.h"
 
@@ -35,6 +36,9 @@ struct mu_sim_guard {
     int64_t timeout_ms; /* Of the watchdog. */
     int64_t fire_us;    /* When the watchdog fires; 0: it is stopped. */
     uint64_t resets_count;
+    int64_t drift_ppm;     /* Of its clock. */
+    int64_t late_permille; /* Of its watchdog. */
+    struct trouble paths[MU_GUARD_DISKS_MAX];
     int64_t lossy_until_us;  /* Half of its datagrams are lost. */
     int64_t remote_until_us; /* It does not reach the witness. */
 };
@@ -42,6 +46,7 @@ struct mu_sim_guard {
 struct mu_sim_guards {
     struct mu_prng prng;
     struct mu_sim_guard items[MU_SIM_NODES_MAX + 1];
+    struct shared_disk disks[MU_GUARD_DISKS_MAX];
     uint64_t next_number; /* Of sessions and connections. */
     struct mu_guard_order order; /* Too large for the stack. */
 };

@@ -241,6 +241,19 @@ run_find(struct mu_sim *sim, uint64_t number)
     return NULL;
 }
 
+void
+mu_sim_job_fork(struct mu_sim *sim)
+{
+    for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
+        if (sim->jobs.asked[i].is_answered) {
+            sim->jobs.asked[i].id = sim->jobs.asked[i].about = 0;
+        }
+    }
+    for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
+        sim->jobs.runs[i].is_before_fork = true;
+    }
+}
+
 uint64_t
 mu_sim_job_boot(const struct mu_sim *sim, uint32_t node)
 {
@@ -339,6 +352,7 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
         mu_sim_story_tell(sim, node, "run %" PRIu64 " begins: %" PRIu64 ".%" PRIu32 " (%s)",
                           wanted.number, wanted.job, wanted.part, name);
         mu_check_jobs_begin(sim, &wanted);
+        mu_sim_feature_note(sim, MU_SIM_JOBS);
     }
     run = run_add(sim, wanted);
     if (run && run->how == MU_JOB_REFUSED) {

@@ -57,6 +57,7 @@ struct mu_sim_job_run {
     uint64_t boot; /* Of that node. */
     const char *resource; /* To which its job is bound, or empty. */
     bool is_stopping;
+    bool is_before_fork; /* A forced start might have lost its record. */
     bool has_ended;
     bool is_taken;
     enum mu_job_how how;
@@ -83,6 +84,9 @@ void mu_sim_job_init(struct mu_sim *sim, int64_t until_us);
  * live as long as 'sim'. */
 const struct mu_sim_job *mu_sim_job_ask(struct mu_sim *sim, uint32_t node,
                                         const struct mu_job_entry *entry);
+
+/* A forced start can lose submissions and outcomes; see sim_survivor.h. */
+void mu_sim_job_fork(struct mu_sim *sim);
 
 /* Performs MU_EFFECT_JOB_BEGIN, STOP and TAKEN. */
 void mu_sim_job_begin(struct mu_sim *sim, uint32_t node,

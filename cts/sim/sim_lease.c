@@ -26,6 +26,84 @@ mu_sim_lease_draw(struct mu_prng *prng, struct mu_sim_options *options)
     options->watchdog_ms = 0;
 }
 
+void
+mu_sim_lease_draw_voters(struct mu_sim_options *options)
+{
+    struct mu_prng prng;
+
+    mu_sim_feature_init_prng(&prng, ~options->seed + 1, MU_SIM_SBD);
+    if (mu_sim_has(options, MU_SIM_SBD)) {
+        options->disks_count = (uint32_t)mu_sim_world_draw(&prng, 1, MU_GUARD_DISKS_MAX);
+        options->has_witness &= mu_sim_world_chance(&prng, 300);
+        return;
+    }
+    options->has_witness |= options->nodes_count == 2;
+    /* The product refuses last_man_standing without an SBD disk. */
+    if (options->ring.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
+        options->ring.votes.kind = MU_SIM_QUORUM_TIE_BREAKER;
+    }
+}
+
+void
+mu_sim_lease_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text)
+{
+    static const char *const lists[] = {"/d0", "/d0,/d1", "/d0,/d1,/d2"};
+
+    if (sim->options.disks_count > 0) {
+        mu_text_buffer_add(text,
+                           "<primitive id=\"sbd\" class=\"stonith\" type=\"fence_sbd\">"
+                           "<instance_attributes id=\"sbd-params\"><nvpair id=\"sbd-devices\" "
+                           "name=\"devices\" value=\"%s\"/></instance_attributes></primitive>",
+                           lists[sim->options.disks_count - 1]);
+    }
+}
+
+static void
+draw_disk_faults(struct mu_sim *sim)
+{
+    struct mu_prng prng;
+
+    mu_sim_feature_init_prng(&prng, sim->options.seed, MU_SIM_SBD);
+    for (int64_t left = mu_sim_world_draw(&prng, 0, 3); left > 0; left--) {
+        struct mu_sim_fault fault = {.kind = MU_SIM_FAULT_SBD};
+
+        fault.at_us = mu_sim_world_draw(&prng, 2000000, sim->options.faults_us);
+        fault.duration_us = mu_sim_world_draw_wide(&prng, 100000, 14000000);
+        fault.node = (uint32_t)mu_sim_world_draw(&prng, 0, sim->options.nodes_count);
+        fault.mask = (uint32_t)mu_sim_world_draw(&prng, 1, (1 << sim->options.disks_count) - 1);
+        fault.random = mu_prng_next(&prng);
+        mu_sim_faults_add(sim, &fault);
+    }
+}
+
+/* The mask selects the disks. Node 0 stands for all nodes. */
+static void
+start_disk_fault(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        for (uint32_t disk = 0; disk < sim->options.disks_count; disk++) {
+            if ((fault->node == 0 || fault->node == node) && fault->mask >> disk & 1) {
+                trouble_start(&sim->guards.items[node].paths[disk], (uint32_t)fault->random,
+                              (sim->world.now_us + fault->duration_us) / 1000);
+            }
+        }
+    }
+}
+
+static void
+draw_drift(struct mu_sim *sim)
+{
+    struct mu_prng prng;
+
+    mu_sim_feature_init_prng(&prng, sim->options.seed, MU_SIM_DRIFT);
+    for (uint32_t node = MU_SIM_WITNESS; node <= sim->options.nodes_count; node++) {
+        struct mu_sim_guard *guard = &sim->guards.items[node];
+
+        guard->drift_ppm = mu_sim_world_draw(&prng, -1, 1) * HARDWARE_CLOCK_PPM_MAX;
+        guard->late_permille = mu_sim_world_draw(&prng, -1, 1) * HARDWARE_WATCHDOG_PERMILLE_MAX;
+    }
+}
+
 static void
 device_break(struct mu_sim *sim)
 {
@@ -47,6 +125,12 @@ mu_sim_lease_init(struct mu_sim *sim)
     struct mu_prng *prng = &sim->guards.prng;
 
     mu_prng_init(prng, sim->options.seed ^ 0x6c65617365);
+    if (mu_sim_has(&sim->options, MU_SIM_SBD)) {
+        draw_disk_faults(sim);
+    }
+    if (mu_sim_has(&sim->options, MU_SIM_DRIFT)) {
+        draw_drift(sim);
+    }
     device_break(sim);
     for (int64_t left = mu_sim_world_draw(prng, 0, 3); left > 0; left--) {
         struct mu_sim_fault fault = {0};
@@ -71,6 +155,8 @@ mu_sim_lease_begin_fault(struct mu_sim *sim, const struct mu_sim_fault *fault)
         mu_sim_guard_restart(sim, fault->node);
     } else if (fault->kind == MU_SIM_FAULT_GUARD_LOSS) {
         guard->lossy_until_us = sim->world.now_us + fault->duration_us;
+    } else if (fault->kind == MU_SIM_FAULT_SBD) {
+        start_disk_fault(sim, fault);
     } else if (fault->kind == MU_SIM_FAULT_WITNESS_KILL) {
         mu_sim_guard_kill(sim, MU_SIM_WITNESS, fault->duration_us);
     } else {
@@ -156,9 +242,15 @@ mu_sim_lease_is_arming(struct mu_sim *sim, uint32_t node)
         mu_state_find_node(mu_core_get_state(sim->nodes[node].core), node);
     const struct mu_status_node status = {.attributes = self->attributes,
                                           .attributes_count = self->attributes_count};
+    enum mu_lease_state lease = mu_lease_read_status(&status).state;
+    bool is_any_dead = false;
 
-    return sim->options.drill == MU_SIM_DRILL_LEASE && sim->lease.victim == 0 &&
-           mu_lease_read_status(&status).state != MU_LEASE_ARMED;
+    for (uint32_t other = 1; other <= sim->options.nodes_count; other++) {
+        is_any_dead |= sim->nodes[other].is_dead;
+    }
+    /* The others cannot confirm the expiry of a node that has the deciding votes. */
+    return mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) && !is_any_dead && lease != MU_LEASE_ARMED &&
+           (lease != MU_LEASE_DEGRADED || mu_sim_votes_tolerates(sim, node));
 }
 
 bool
@@ -185,6 +277,9 @@ mu_sim_lease_advance(struct mu_sim *sim)
     sim->lease.victim =
         standby ? standby
                 : (uint32_t)mu_sim_world_draw(&sim->guards.prng, 1, sim->options.nodes_count);
+    if (!mu_sim_votes_tolerates(sim, sim->lease.victim)) {
+        return false;
+    }
     sim->lease.resets_count = resets_count;
     mu_sim_node_destroy(sim, sim->lease.victim);
     return true;

@@ -2,11 +2,11 @@
 #ifndef MU_SIM_LEASE_H
 #define MU_SIM_LEASE_H
 
-/* Sim lease: the drill with self-fencing; sim_guard.h has the guards.
+/* Sim lease: the faults and checks of self-fencing; sim_guard.h has the guards.
  *
  * The cluster has no fence device, a broken one or a working one, and the guards have faults
- * of their own. Once all is well again, every node must be armed. Then one node loses power for
- * good: its resources must be recovered, and no other node may be reset (G2).
+ * of their own. With node-loss, every node must be armed after the faults. Then one loses power
+ * for good: its resources must be recovered, and no other node may be reset (G2).
  *
  * Invariant (G1): when a guard reports a proof, the target has been off or empty since the
  * request. */
@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/prng.h"
+#include "base/text.h"
 #include "cts/sim/sim_members.h"
 #include "guard/control.h"
 
@@ -46,6 +47,12 @@ struct mu_sim_lease {
 
 /* Draws the shape of the cluster. */
 void mu_sim_lease_draw(struct mu_prng *prng, struct mu_sim_options *options);
+
+/* Adds the witness or the SBD disks that the final shape needs. */
+void mu_sim_lease_draw_voters(struct mu_sim_options *options);
+
+/* Writes the SBD fence device, if any. */
+void mu_sim_lease_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text);
 
 /* Queues the faults of the guards. */
 void mu_sim_lease_init(struct mu_sim *sim);

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "replica/feature.h"
 
 enum {
     WALL_START_S = 1790000000,
@@ -119,6 +120,7 @@ forget_daemon(struct mu_sim *sim, uint32_t node)
     mu_sim_disk_crash(sim, node);
     mu_sim_client_lost(sim, node);
     mu_sim_guard_daemon_lost(sim, node);
+    mu_sim_alert_reload(sim, node);
     mu_sim_remote_member_lost(sim, node);
 }
 
@@ -457,6 +459,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         break;
     case MU_EFFECT_CHANGED:
         sim->nodes[node].has_changed |= !effect->is_heartbeat;
+        mu_sim_alert_update(sim, node);
         break;
     case MU_EFFECT_LINK_OPEN:
     case MU_EFFECT_LINK_SEND:
@@ -655,6 +658,10 @@ step(struct mu_sim *sim, uint32_t node, const struct mu_event *given)
     if (!sim->is_failed) {
         flush(sim, node);
         mu_check_state_step(sim, node);
+        if (self->feature_level == 0 && mu_sim_node_is_active(sim, node) &&
+            mu_state_level(mu_core_get_state(self->core)) < MU_FEATURE_LEVEL) {
+            mu_sim_feature_note(sim, MU_SIM_UPGRADE);
+        }
         arm_timer(sim, node);
     }
 }

@@ -177,6 +177,7 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
     if (!site) {
         return MU_SIM_AGENT_PRESENT;
     }
+    mu_sim_feature_note(sim, MU_SIM_AGENTS);
     if (site->is_undiscovered && !(site->home_mask >> node & 1)) {
         mu_sim_fail(
             sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off",
@@ -233,13 +234,14 @@ mu_sim_partial_find_wrong(struct mu_sim *sim,
         uint32_t resource = mu_sim_agent_resource(sim, names[i]);
         uint32_t installed_mask =
             sim->partials.sites[i].installed_masks[self->agent];
-        bool is_wanted = self->exists && !self->is_stopped &&
-                         (installed_mask & ~(1U << wishes->standby)) != 0;
+        bool is_wanted = false;
         uint32_t active = 0;
 
         /* No probe finds what a former agent runs where the present one is
          * missing. */
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+            is_wanted |= self->exists && !self->is_stopped && installed_mask >> node & 1 &&
+                         node != wishes->standby && !sim->nodes[node].is_dead;
             active += sim->agents.instances[node][resource].is_active &&
                       installed_mask >> node & 1;
         }

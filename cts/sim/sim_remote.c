@@ -201,6 +201,7 @@ perform(struct mu_sim *sim, uint32_t machine, const struct mu_remote_effect *eff
         break;
     case MU_REMOTE_EFFECT_TAKEN:
         sim->remotes.takes_count++;
+        mu_sim_feature_note(sim, MU_SIM_REMOTE);
         break;
     case MU_REMOTE_EFFECT_JOB:
         mu_sim_remote_job_receive(sim, machine, effect->call.bytes);

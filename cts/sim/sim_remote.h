@@ -117,8 +117,9 @@ struct mu_sim_remotes {
 
 /* Shape and configuration (sim_remote_config.c). */
 
+uint32_t mu_sim_remote_draw_count(struct mu_prng *prng);
 /* Changes the options of a seed that has remote nodes. */
-void mu_sim_remote_draw(struct mu_prng *prng, struct mu_sim_options *options, bool is_large);
+void mu_sim_remote_draw(struct mu_prng *prng, struct mu_sim_options *options);
 /* Makes the machines and services, and queues their faults. */
 void mu_sim_remote_init(struct mu_sim *sim);
 /* For scripts: makes 'remotes_count' remote nodes r1..., a guest guest1 in vm1, the replicas of

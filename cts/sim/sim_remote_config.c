@@ -6,23 +6,22 @@
 
 enum { GUESTS_MAX = 2, REPLICAS_COUNT = 2, SERVICES_LARGE = 200, FAULTS_MAX = 6 };
 
-/* From this seed on, guests and bundles are removed too. The others keep their traces. */
-enum { DROPS_SEED = 6500001 };
-
-void
-mu_sim_remote_draw(struct mu_prng *prng, struct mu_sim_options *options, bool is_large)
+uint32_t
+mu_sim_remote_draw_count(struct mu_prng *prng)
 {
     static const uint8_t counts[] = {1, 1, 2, 2, 3, 3, 4, 6, 8, 12};
 
-    options->remotes_count = counts[mu_prng_below(prng, sizeof(counts))];
-    if (mu_sim_world_chance(prng, 300)) {
-        mu_sim_lease_draw(prng, options);
-    }
+    return counts[mu_prng_below(prng, sizeof(counts))];
+}
+
+void
+mu_sim_remote_draw(struct mu_prng *prng, struct mu_sim_options *options)
+{
     if (mu_sim_world_chance(prng, 500)) {
         options->faults_count /= 4;
     }
     options->bound_us += 60000000; /* A lease, or the timeout of a guest's connection. */
-    if (is_large) {
+    if (mu_sim_has(options, MU_SIM_THOUSAND)) {
         options->remotes_count = MU_SIM_REMOTE_LARGE;
         options->nodes_count = 5;
         options->ring.votes.kind = MU_SIM_QUORUM_MAJORITY;
@@ -189,8 +188,9 @@ mu_sim_remote_change(struct mu_sim *sim)
     uint32_t count = sim->options.remotes_count;
     uint32_t first_guest = MU_SIM_REMOTE_FIRST + count;
 
-    if (sim->options.seed >= DROPS_SEED && sim->remotes.machines_count > first_guest &&
-        count < MU_SIM_REMOTE_LARGE && mu_sim_world_chance(&sim->remotes.prng, 500)) {
+    if (mu_sim_has(&sim->options, MU_SIM_GUEST_REMOVAL) &&
+        sim->remotes.machines_count > first_guest && count < MU_SIM_REMOTE_LARGE &&
+        mu_sim_world_chance(&sim->remotes.prng, 500)) {
         wishes->dropped =
             toggle(sim, wishes->dropped, first_guest, sim->remotes.machines_count - first_guest);
         return;
@@ -393,10 +393,12 @@ mu_sim_remote_write_constraints(struct mu_sim *sim, struct mu_text_buffer *text)
     if (!remotes->machines) {
         return;
     }
-    mu_text_buffer_add(text, "<rsc_location id=\"on-members\" rsc-pattern=\"^[cgp][0-9]\">"
+    mu_text_buffer_add(text, "<rsc_location id=\"on-members\" rsc-pattern=\"^[cgp%s%s][0-9]\">"
                              "<rule id=\"on-members-rule\" score=\"-INFINITY\"><expression "
                              "id=\"on-members-kind\" attribute=\"#kind\" operation=\"ne\" "
-                             "value=\"cluster\"/></rule></rsc_location>");
+                             "value=\"cluster\"/></rule></rsc_location>",
+                       mu_sim_has(&sim->options, MU_SIM_TICKETS) ? "t" : "",
+                       mu_sim_has(&sim->options, MU_SIM_AGENTS) ? "x" : "");
     for (uint32_t i = 0; i < remotes->services_count && remotes->services[i].is_plain; i++) {
         preferences_write(sim, text, i);
     }

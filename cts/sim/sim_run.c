@@ -11,26 +11,11 @@ enum { EVENTS_MAX = 3000000 };
 static void on_heal(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_power_on(struct mu_sim *sim, const struct mu_sim_event *event);
 
-/* Users submit jobs from JOBS_SEED on; from MIXED_SEED on in every third run, which
- * may have any scene; and clusters are upgraded from UPGRADES_SEED on. */
 enum {
     FIRST_SCENES = 9,
-    ROLE_SCENE = 11, /* Every other mixed seed plays one of these two. */
+    LATE_QUORUM_SCENE = 10,
+    ROLE_SCENE = 11, /* With all-scenes, every other run plays one of these two. */
     MIGRATION_SCENE = 12,
-    LATER_SEED = 500000,
-    JOBS_SEED = 1000000,
-    REMOTE_LATE_SEED = 2000, /* From here to LATER_SEED, one in REMOTE_STRIDE has remote nodes. */
-    REMOTE_STRIDE = 13,
-    REMOTE_SEED = 6000000, /* All of these have remote nodes. */
-    REMOTE_SEEDS = 1000000,
-    JOB_OPTIONS_SEED = 8000000, /* These, and the upgrades, use the options of jobs. */
-    JOB_OPTIONS_SEEDS = 1000000,
-    LOADS_SEED = 8500000, /* The rest of them also report loads. */
-    MIXED_SEED = 10000000,
-    VOTES_SEED = 500000000, /* Mixed seeds with the quorum setups of sim_votes.h. */
-    DRILLS_SEED = 600000000, /* Each drill has DRILL_SEEDS of them. */
-    DRILL_SEEDS = 100000000,
-    UPGRADES_SEED = 1000000000,
 };
 
 static uint32_t
@@ -51,27 +36,20 @@ draw_chance(struct mu_prng *prng, uint32_t runs_per_thousand, uint32_t most)
                : 0;
 }
 
-static bool
-is_mixed(uint64_t seed)
-{
-    return seed >= MIXED_SEED && seed < UPGRADES_SEED;
-}
-
-/* Half of the runs have a scene, and all mixed ones; half of those little else. Scenes
- * that were added later are played by later seeds: the others keep their stories. */
+/* Half of the runs have a scene, and all with all-scenes; half of those have little else. */
 static void
 draw_scene(struct mu_prng *prng, uint64_t seed, struct mu_sim_options *options)
 {
-    if (is_mixed(seed)) {
+    if (mu_sim_has(options, MU_SIM_ALL_SCENES)) {
         options->scene =
             (uint32_t)(seed % 2 ? mu_sim_world_draw(prng, 1, mu_sim_scenes_count())
                                 : mu_sim_world_draw(prng, ROLE_SCENE, MIGRATION_SCENE));
     } else if (!mu_sim_world_chance(prng, 500)) {
         return;
-    } else if (seed < LATER_SEED) {
+    } else if (!mu_sim_has(options, MU_SIM_LATE_QUORUM)) {
         options->scene = (uint32_t)mu_sim_world_draw(prng, 1, FIRST_SCENES);
     } else {
-        options->scene = FIRST_SCENES + 1;
+        options->scene = LATE_QUORUM_SCENE;
     }
     options->scene_us = mu_sim_world_draw(prng, 5000000, 12000000);
     if (mu_sim_world_chance(prng, 500)) {
@@ -82,40 +60,42 @@ draw_scene(struct mu_prng *prng, uint64_t seed, struct mu_sim_options *options)
     }
 }
 
-/* One run in four of a drill keeps the plain majority. */
+/* The runs in seeds.txt depend on the order of these draws, and on the skipped numbers. */
 static void
-draw_drill(struct mu_prng *prng, struct mu_sim_options *options)
+draw_shape(struct mu_prng *prng, struct mu_sim_options *options)
 {
-    uint64_t drill =
-        options->seed < DRILLS_SEED ? 0 : 1 + (options->seed - DRILLS_SEED) / DRILL_SEEDS;
-
-    options->drill =
-        drill <= MU_SIM_DRILL_LEASE ? (enum mu_sim_drill)drill : MU_SIM_DRILL_NONE;
-    if (options->drill == MU_SIM_DRILL_LEASE) {
-        mu_sim_lease_draw(prng, options);
-    } else if (options->drill == MU_SIM_DRILL_NONE || mu_sim_world_chance(prng, 750)) {
-        mu_sim_votes_draw(options);
+    if (mu_sim_has(options, MU_SIM_REMOTE)) {
+        options->remotes_count = mu_sim_remote_draw_count(prng);
+        (void)mu_prng_next(prng);
     }
-    if (options->drill == MU_SIM_DRILL_AGENTS) {
+    if (mu_sim_has(options, MU_SIM_GUARDS)) {
+        mu_sim_lease_draw(prng, options);
+    }
+    if (mu_sim_has(options, MU_SIM_VOTES) || mu_sim_has(options, MU_SIM_QDEVICE)) {
+        mu_sim_votes_draw(options, mu_sim_has(options, MU_SIM_QDEVICE));
+    }
+    if (mu_sim_has(options, MU_SIM_REMOTE)) {
+        mu_sim_remote_draw(prng, options);
+    }
+    if (mu_sim_has(options, MU_SIM_GUARDS)) {
+        mu_sim_lease_draw_voters(options);
+    }
+    if (mu_sim_has(options, MU_SIM_AGENTS)) {
         options->changes_count += 8;
-    } else if (options->drill == MU_SIM_DRILL_SURVIVOR) {
+    }
+    options->calm_us = options->heal_us;
+    if (mu_sim_has(options, MU_SIM_FORCE)) {
+        (void)mu_prng_next(prng);
         options->changes_count += 3;
         options->heal_us = mu_sim_world_draw(prng, 5000000, options->heal_us);
     }
 }
 
-static bool
-has_remotes(uint64_t seed)
-{
-    return seed - REMOTE_SEED < REMOTE_SEEDS ||
-           (seed >= REMOTE_LATE_SEED && seed < LATER_SEED && (seed + 1) % REMOTE_STRIDE == 0);
-}
-
 void
-mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
+mu_sim_draw_options(uint64_t seed, uint32_t features, struct mu_sim_options *ret_options)
 {
     struct mu_prng prng;
-    struct mu_sim_options options = {.seed = seed};
+    struct mu_sim_options options = {.seed = seed, .features = features};
     struct mu_sim_ring_options *ring = &options.ring;
 
     mu_prng_init(&prng, seed * UINT64_C(0x2545f4914f6cdd1d) + 1);
@@ -142,14 +122,9 @@ mu_sim_draw_options(uint64_t seed, struct mu_sim_options *ret_options)
     if (options.nodes_count == 2 && mu_sim_world_chance(&prng, 800)) {
         ring->votes.kind = MU_SIM_QUORUM_TWO_NODE;
     }
-    options.has_exit_codes = is_mixed(seed);
+    options.has_exit_codes = mu_sim_has(&options, MU_SIM_ALL_SCENES);
     draw_scene(&prng, seed, &options);
-    if (seed >= VOTES_SEED && seed < UPGRADES_SEED) {
-        draw_drill(&prng, &options);
-    }
-    if (has_remotes(seed)) {
-        mu_sim_remote_draw(&prng, &options, seed >= MU_SIM_THOUSAND_SEED);
-    }
+    draw_shape(&prng, &options);
     *ret_options = options;
 }
 
@@ -199,32 +174,19 @@ on_upgrade(struct mu_sim *sim, const struct mu_sim_event *event)
     mu_sim_node_kill(sim, event->node);
 }
 
-/* All begin with the same older version, and are upgraded one after the other. */
+/* All begin with the previous release, and are upgraded one after the other. */
 static void
 upgrades_init(struct mu_sim *sim)
 {
     struct mu_prng prng;
-    uint32_t level;
 
-    mu_prng_init(&prng, sim->options.seed);
-    level = (uint32_t)mu_sim_world_draw(&prng, MU_FEATURE_LEVEL_MIN, MU_FEATURE_LEVEL - 1);
+    mu_sim_feature_init_prng(&prng, sim->options.seed, MU_SIM_UPGRADE);
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        sim->nodes[node].feature_level = level;
+        sim->nodes[node].feature_level = MU_FEATURE_LEVEL - 1;
         mu_sim_world_after(&sim->world,
                            mu_sim_world_draw(&prng, 5000000, sim->options.faults_us),
                            (struct mu_sim_event){.handler = on_upgrade, .node = node});
     }
-}
-
-/* A lone survivor may lack jobs that were acknowledged. */
-static bool
-has_jobs(const struct mu_sim_options *options)
-{
-    if (options->remotes_count > 0) {
-        return options->seed % 2 == 0;
-    }
-    return options->drill != MU_SIM_DRILL_SURVIVOR &&
-           (is_mixed(options->seed) ? options->seed % 3 == 0 : options->seed >= JOBS_SEED);
 }
 
 static void
@@ -243,8 +205,19 @@ prepare(struct mu_sim *sim)
         mu_sim_world_draw_wide(&sim->prng, 20000, 1500000);
     sim->agents.is_uneven = sim->options.seed % 4 == 1;
     mu_sim_init(sim);
-    if (sim->options.drill == MU_SIM_DRILL_AGENTS ||
-        (sim->options.drill == MU_SIM_DRILL_VERDICT && sim->options.seed % 5 == 0)) {
+    mu_sim_story_tell(sim, 0, "%u nodes (%s), features: %s", sim->options.nodes_count,
+                      mu_sim_votes_name(sim->options.ring.votes.kind),
+                      mu_sim_feature_format(sim->options.features).text);
+    /* The quorum setup is active from the first membership on. */
+    mu_sim_feature_note(sim, MU_SIM_VOTES);
+    mu_sim_feature_note(sim, MU_SIM_QDEVICE);
+    if (mu_sim_has(&sim->options, MU_SIM_ALERTS)) {
+        mu_sim_alert_init(sim);
+    }
+    if (mu_sim_has(&sim->options, MU_SIM_TICKETS)) {
+        mu_sim_ticket_init(sim);
+    }
+    if (mu_sim_has(&sim->options, MU_SIM_AGENTS)) {
         mu_sim_partial_init(sim);
     }
     if (sim->options.remotes_count > 0) {
@@ -259,17 +232,13 @@ prepare(struct mu_sim *sim)
         mu_sim_lease_init(sim);
     }
     mu_sim_client_init(sim, sim->options.changes_count, sim->options.faults_us);
-    if (has_jobs(&sim->options)) {
+    if (mu_sim_has(&sim->options, MU_SIM_JOBS)) {
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&source));
-        sim->jobs.has_options = sim->options.seed - JOB_OPTIONS_SEED < JOB_OPTIONS_SEEDS ||
-                                sim->options.seed >= UPGRADES_SEED;
-        sim->jobs.has_loads = sim->options.seed >= LOADS_SEED &&
-                              sim->options.seed < JOB_OPTIONS_SEED + JOB_OPTIONS_SEEDS;
-        sim->jobs.has_loads |= sim->remotes.machines && sim->options.seed % 4 == 0;
+        sim->jobs.has_options = mu_sim_has(&sim->options, MU_SIM_JOB_OPTIONS);
+        sim->jobs.has_loads = mu_sim_has(&sim->options, MU_SIM_JOB_LOADS);
         mu_sim_job_init(sim, sim->options.faults_us);
     }
-    if (sim->options.seed >= UPGRADES_SEED ||
-        (sim->remotes.machines && !sim->options.has_guards && sim->options.seed % 16 == 0)) {
+    if (mu_sim_has(&sim->options, MU_SIM_UPGRADE)) {
         upgrades_init(sim);
     }
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
@@ -291,7 +260,7 @@ static void
 on_heal(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     (void)event;
-    if (sim->options.drill == MU_SIM_DRILL_SURVIVOR) {
+    if (mu_sim_has(&sim->options, MU_SIM_FORCE)) {
         mu_sim_survivor_begin(sim);
     }
     mu_sim_faults_heal(sim);
@@ -334,6 +303,7 @@ mu_sim_done(struct mu_sim *sim)
         sim->nodes[node].core = NULL;
     }
     mu_sim_guard_done(sim);
+    mu_sim_alert_done(sim);
     mu_sim_remote_done(sim);
     mu_arena_done(&sim->checks.scratch);
     mu_sim_world_done(&sim->world);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cts/sim/sim.h"
+#include "replica/fence_lease.h"
 #include "replica/state.h"
 
 enum { PATIENCE_US = 8000000 };
@@ -27,28 +28,33 @@ void
 mu_sim_survivor_begin(struct mu_sim *sim)
 {
     struct mu_sim_survivor *self = &sim->survivor;
+    uint32_t count = sim->options.nodes_count;
+    uint32_t room_count = mu_sim_has(&sim->options, MU_SIM_ROOM) ? count / 2 : 1;
 
     self->node = draw_survivor(sim);
     self->asked_us = sim->world.now_us;
-    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        if (node != self->node) {
+    for (uint32_t node = 1; node <= count; node++) {
+        if (node != self->node && (node + count - self->node) % count >= room_count) {
             mu_sim_node_destroy(sim, node);
         }
     }
-    if (mu_sim_world_chance(&sim->prng, 600)) {
-        mu_sim_story_tell(sim, self->node, "loses power, too");
-        mu_sim_node_power_off(sim, self->node);
+    for (uint32_t node = 1; node <= count; node++) {
+        if (!sim->nodes[node].is_dead && mu_sim_world_chance(&sim->prng, 600)) {
+            mu_sim_story_tell(sim, node, "loses power, too");
+            mu_sim_node_power_off(sim, node);
+        }
     }
 }
 
 /* The operator accepts that the cluster continues from this disk, without what
- * only the others know. R1 takes over from the checks of a single history. */
+ * only the others know. F2 takes over from the checks of a single history. */
 static void
 history_fork(struct mu_sim *sim)
 {
     struct mu_check *checks = &sim->checks;
 
     sim->survivor.is_forced = true;
+    mu_sim_job_fork(sim);
     sim->survivor.acked_version = checks->acked.version;
     checks->acked = (struct mu_check_acked){0};
     checks->newest_epoch = checks->newest_index = 0;
@@ -67,6 +73,23 @@ is_waiting_for_others(const struct mu_sim *sim)
            !state->is_quorate || !state->is_complete;
 }
 
+/* muster-recovery(7), SELF-FENCING: a member has no lease, and the missing voters are off. */
+static bool
+is_waiting_for_lease(const struct mu_sim *sim)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
+    bool is_lapsed = false;
+    bool is_any_dead = false;
+
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        is_any_dead |= sim->nodes[node].is_dead;
+        is_lapsed |=
+            mu_state_find_member(state, node) &&
+            mu_fence_lease_status(mu_state_find_node(state, node)).state == MU_LEASE_LAPSED;
+    }
+    return is_lapsed && is_any_dead;
+}
+
 static void
 configure(struct mu_sim *sim, uint32_t version)
 {
@@ -74,6 +97,12 @@ configure(struct mu_sim *sim, uint32_t version)
         mu_sim_client_configure(sim, sim->survivor.node,
                                 sim->configs.versions[version - 1].xml);
     }
+}
+
+bool
+mu_sim_survivor_is_active(const struct mu_sim *sim)
+{
+    return sim->survivor.node != 0 && !sim->survivor.is_over;
 }
 
 bool
@@ -89,12 +118,11 @@ mu_sim_survivor_tend(struct mu_sim *sim)
     const struct mu_core *core = sim->nodes[self->node].core;
     uint32_t version;
 
-    if (!core || self->running_version > 0 ||
-        sim->world.now_us - self->asked_us < PATIENCE_US) {
+    if (!core || sim->world.now_us - self->asked_us < PATIENCE_US) {
         return;
     }
     self->asked_us = sim->world.now_us;
-    if (is_waiting_for_others(sim)) {
+    if ((self->running_version == 0 && is_waiting_for_others(sim)) || is_waiting_for_lease(sim)) {
         if (!self->is_forced) {
             history_fork(sim);
         }
@@ -102,6 +130,9 @@ mu_sim_survivor_tend(struct mu_sim *sim)
             sim, self->node,
             &(struct mu_event){.request.type = MU_REQUEST_FORCE_START});
         mu_sim_client_clean(sim);
+        return;
+    }
+    if (self->running_version > 0) {
         return;
     }
     /* A disk without a configuration gets it from a backup; a standby is ended.
@@ -136,11 +167,28 @@ is_in_log(struct mu_sim *sim, const struct mu_state *state, uint32_t version)
     return false;
 }
 
+/* The exception to S1; see sim_survivor.h. */
+static void
+boot_blind_majority(struct mu_sim *sim)
+{
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        if (sim->nodes[node].is_dead) {
+            mu_sim_ring_link(sim, node, sim->survivor.node, false);
+            mu_sim_ring_link(sim, sim->survivor.node, node, false);
+            sim->nodes[node].is_dead = false;
+            mu_sim_node_power_on(sim, node);
+        }
+    }
+}
+
 static bool
 repair_one(struct mu_sim *sim)
 {
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         if (sim->nodes[node].is_dead) {
+            if (mu_sim_has(&sim->options, MU_SIM_BLIND_MAJORITY)) {
+                boot_blind_majority(sim);
+            }
             sim->nodes[node].is_dead = false;
             mu_sim_node_power_on(sim, node);
             return true;
@@ -164,23 +212,26 @@ mu_sim_survivor_advance(struct mu_sim *sim)
             return true;
         }
     }
-    if (self->running_version == 0 && mu_sim_world_chance(&sim->prng, 500)) {
+    if (self->running_version == 0 && mu_sim_world_chance(&sim->prng, 500) &&
+        !mu_check_live_needs_all_nodes(sim)) {
         return false;
     }
     if (self->running_version > 0 && self->running_version != version) {
         mu_sim_fail(sim,
-                    "R1: a node has returned, and version %" PRIu32
+                    "F2: a node has returned, and version %" PRIu32
                     " has replaced version %" PRIu32,
                     version, self->running_version);
     }
     self->running_version = version;
     if (repair_one(sim)) {
+        self->asked_us = sim->world.now_us;
         return true;
     }
+    self->is_over = true;
     if (self->acked_version > 0 &&
         !is_in_log(sim, state, self->acked_version)) {
         mu_sim_fail(sim,
-                    "R1: version %" PRIu32 " was acknowledged, and is not kept",
+                    "F2: version %" PRIu32 " was acknowledged, and is not kept",
                     self->acked_version);
     }
     return false;

@@ -2,15 +2,23 @@
 #ifndef MU_SIM_SURVIVOR_H
 #define MU_SIM_SURVIVOR_H
 
-/* Sim survivor: do the documented commands bring the services up from one disk?
+/* Sim survivor: checks that the documented commands bring the services up from one disk.
  *
- * In the middle of the faults all nodes but one lose power. An operator follows
- * muster-recovery(7) on the last one, and may then change the configuration. In
- * half of the runs the others are repaired after that, one at a time.
+ * In the middle of the faults all nodes but one, or with "room" half of them, lose power. An
+ * operator follows muster-recovery(7), and can then change the configuration. In most runs the
+ * other nodes are repaired after that, one at a time.
  *
- * Invariants: check_live.c holds with whatever nodes are left (I6). A node that
- * returns does not change the configuration, and what was acknowledged before
- * is in the log of revisions (R1). */
+ * F1  From every state with one intact disk, check_live.c holds with the nodes that are left.
+ * F2  A node that returns does not change the configuration, and what was acknowledged before is
+ *     in the revision log.
+ *
+ * A forced start has these exceptions to the other invariants:
+ *
+ * - Blind majority (G1, S1, S3): a majority that boots without reaching the forced node lacks its
+ *   changes, and can start its resources a second time. Only the feature "blind-majority" boots
+ *   nodes in that way, and it is never drawn.
+ * - Lost history (J2 to J4, T1): jobs, their outcomes and ticket changes are lost if only the other
+ *   nodes have stored them. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,6 +33,7 @@ struct mu_sim_survivor {
     uint32_t acked_count; /* The operator's change is done at this count. */
     bool has_changed;
     bool is_forced;
+    bool is_over; /* All nodes are back. */
     int64_t asked_us; /* When the operator gave the last command. */
 };
 
@@ -38,6 +47,9 @@ void mu_sim_survivor_tend(struct mu_sim *sim);
 
 /* The cluster is well: begins the next stage. False when there is none. */
 bool mu_sim_survivor_advance(struct mu_sim *sim);
+
+/* Returns true from the loss of the nodes until all of them are back. */
+bool mu_sim_survivor_is_active(const struct mu_sim *sim);
 
 /* Tells whether the operator still waits for a change to be acknowledged. */
 bool mu_sim_survivor_is_changing(const struct mu_sim *sim);

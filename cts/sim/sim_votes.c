@@ -13,15 +13,18 @@ enum {
 };
 
 void
-mu_sim_votes_draw(struct mu_sim_options *options)
+mu_sim_votes_draw(struct mu_sim_options *options, bool has_device)
 {
     struct mu_sim_votes_options *votes = &options->ring.votes;
     struct mu_prng prng;
 
     mu_prng_init(&prng, ~options->seed);
-    *votes = (struct mu_sim_votes_options){
-        .kind = (enum mu_sim_quorum)mu_sim_world_draw(
-            &prng, MU_SIM_QUORUM_TWO_NODE, MU_SIM_QUORUM_LAST_MAN_STANDING)};
+    do {
+        *votes = (struct mu_sim_votes_options){
+            .kind = (enum mu_sim_quorum)mu_sim_world_draw(&prng, MU_SIM_QUORUM_TWO_NODE,
+                                                          MU_SIM_QUORUM_LAST_MAN_STANDING)};
+    } while (has_device !=
+             (votes->kind == MU_SIM_QUORUM_FFSPLIT || votes->kind == MU_SIM_QUORUM_LMS));
     if (votes->kind == MU_SIM_QUORUM_TWO_NODE) {
         options->nodes_count = 2;
     } else if (votes->kind == MU_SIM_QUORUM_FFSPLIT ||
@@ -162,6 +165,19 @@ is_quorate(const struct mu_sim *sim, uint32_t node,
             wins_tie(sim, totem->mask, expected));
 }
 
+bool
+mu_sim_votes_tolerates(const struct mu_sim *sim, uint32_t victim)
+{
+    enum mu_sim_quorum kind = sim->ring.options.votes.kind;
+    uint32_t mask = ~(1U << victim);
+    uint32_t expected = node_votes(sim, UINT32_MAX);
+
+    return kind == MU_SIM_QUORUM_TWO_NODE || is_device_up(sim) ||
+           2 * node_votes(sim, mask) > expected + device_votes(sim) ||
+           ((kind == MU_SIM_QUORUM_TIE_BREAKER || kind == MU_SIM_QUORUM_LAST_MAN_STANDING) &&
+            wins_tie(sim, mask, expected));
+}
+
 /* A node that joins takes over the lowered expected votes; they cover all
  * members. */
 static void
@@ -191,6 +207,7 @@ mu_sim_votes_activate(struct mu_sim *sim, uint32_t node,
 {
     if (node_votes(sim, totem->mask) == node_votes(sim, UINT32_MAX)) {
         sim->ring.nodes[node].has_seen_all = true;
+        sim->ring.votes.unblocked_mask = 0;
     }
     sim->ring.votes.changed_us[node] = sim->world.now_us;
     device_decide(sim);

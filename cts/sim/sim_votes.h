@@ -50,9 +50,8 @@ struct mu_sim_votes {
         before_mask; /* Members before the newest announced crash; 0: none. */
 };
 
-/* Draws a quorum setup and a number of nodes that suits it, from a stream of
- * its own. */
-void mu_sim_votes_draw(struct mu_sim_options *options);
+/* Draws a quorum setup, with or without a quorum device, and a number of nodes that suits it. */
+void mu_sim_votes_draw(struct mu_sim_options *options, bool has_device);
 
 /* Returns the name of a setup for the story. */
 const char *mu_sim_votes_name(enum mu_sim_quorum kind);
@@ -64,8 +63,11 @@ void mu_sim_votes_init(struct mu_sim *sim);
 bool mu_sim_votes_activate(struct mu_sim *sim, uint32_t node,
                            const struct mu_sim_totem *totem);
 
-/* Performs MU_EFFECT_UNBLOCK_QUORUM. Nodes that join adopt the lowered votes.
- */
+/* Returns true if the other nodes stay quorate when 'victim' leaves a complete membership. */
+bool mu_sim_votes_tolerates(const struct mu_sim *sim, uint32_t victim);
+
+/* Performs MU_EFFECT_UNBLOCK_QUORUM. Nodes that join adopt the lowered votes, until all
+ * nodes are back. */
 void mu_sim_votes_unblock(struct mu_sim *sim, uint32_t node);
 
 /* Returns on 'arena' what Corosync on 'node' tells its daemon of the votes. */

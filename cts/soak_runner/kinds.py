@@ -45,11 +45,7 @@ def mutants_of(path: str) -> Callable[[], list[str]]:
 
 M = 1_000_000
 ANY = ranges_between(0, 2000 * M)
-# See cts/sim/sim_run.c and cts/sched/generate.py.
-THOUSAND_SEED = 6_999_001
-SIM = [*ranges_between(0, 500_000, M, 6 * M, 6_500_000, THOUSAND_SEED),
-       *ranges_between(8 * M, 8_500_000, 9 * M),
-       *ranges_between(10 * M, 500 * M, 600 * M, 700 * M, 800 * M, 900 * M, 1000 * M, 2000 * M)]
+# See cts/sched/generate.py.
 COMPARABLE = [*ranges_between(100_000, 150_000, 190_000), *ranges_between(200_000, 250_000, 300_000, 2000 * M)]
 SCHED = [range(191_001, 200_000), *COMPARABLE]
 SPAN = "{first}-{last}"
@@ -77,8 +73,8 @@ STEPS = {
 
 # The first batches run in this order, so a short run omits the last rows.
 KINDS = [
-    Kind("sim", "the cluster simulator, in every range of seeds", 2, ["cts/sim/sim"],
-         "cts/sim/sim --brief {seeds}", SIM, "--seeds " + SPAN, regressions="cts/sim/seeds.txt",
+    Kind("sim", "the cluster simulator, with random sets of features", 2, ["cts/sim/sim"],
+         "cts/sim/sim --brief {seeds}", ANY, "--seeds " + SPAN, regressions="cts/sim/seeds.txt",
          failure=r"^(\d+): ", repeat="cts/sim/sim --seeds {failed}"),
     Kind("guard", "the simulator of self-fencing", 1, ["cts/guard/sim"],
          "cts/guard/sim --seeds {seeds}", ANY, SPAN, failure=r"^seed (\d+): "),
@@ -119,8 +115,7 @@ KINDS = [
          IN_LAB + "bench/databases --database pgsql --engine muster --rounds 1",
          programs=[*LAB, "pg_ctlcluster"], needs_root=True),
     Kind("thousand", "the cluster simulator with 1,000 remote nodes", 120, ["cts/sim/sim"],
-         "cts/sim/sim --brief --seeds {seeds}", [range(THOUSAND_SEED + 1, 7 * M)],
-         regressions="cts/sim/seeds.txt"),
+         "cts/sim/sim --brief --with thousand --without force,verdict,agents --seeds {seeds}", ANY),
     Kind("database", "random commands and faults lose no PostgreSQL row", 1200, ["installation"],
          IN_LAB + "chaos/database.py --seed {seeds}", ANY, programs=[*LAB, "pg_ctlcluster"], needs_root=True),
     Kind("saturation", "busy cores reset no self-fencing node", 930, ["installation"],

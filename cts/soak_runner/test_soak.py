@@ -16,7 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import suite
 from soak_runner import ledger
-from soak_runner.kinds import KINDS, SIM, TOP
+from soak_runner.kinds import ANY, KINDS, TOP
 
 WAIT_S = 600
 # Every run draws the same random numbers, so only the ledger can keep their seeds apart.
@@ -62,7 +62,7 @@ class Soak(unittest.TestCase):
         samples = re.findall(r'"(\d+)-(\d+)"', (TOP / "cts/sim/sim.c").read_text(encoding="utf-8"))
         self.assertTrue(samples)
         for first, last in samples:
-            following = next(seeds for seeds in SIM if seeds.stop > int(first))
+            following = next(seeds for seeds in ANY if seeds.stop > int(first))
             self.assertIn(following.start - int(last), range(1, 10_002), first)
 
     def test_the_printed_command_repeats_a_failure(self):
