@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -250,10 +251,14 @@ run_seed(struct run run, bool is_twice)
     return has_passed;
 }
 
-static unsigned
-run_s_max(struct run run)
+/* CPU time, so that a busy machine fails no run. */
+static void
+limit_time(struct run run)
 {
-    return run.features >> MU_SIM_THOUSAND & 1 ? 20 * RUN_S_MAX : RUN_S_MAX;
+    const struct itimerval limit = {
+        .it_value.tv_sec = run.features >> MU_SIM_THOUSAND & 1 ? 20 * RUN_S_MAX : RUN_S_MAX};
+
+    (void)setitimer(ITIMER_PROF, &limit, NULL);
 }
 
 static void
@@ -266,7 +271,7 @@ work(void)
             exit(0);
         }
         board->results[i] = RESULT_FAILED; /* Until it has come through. */
-        alarm(run_s_max(seeds[i]));
+        limit_time(seeds[i]);
         if (run_seed(seeds[i], i % TWICE_STRIDE == 0)) {
             board->results[i] = RESULT_PASSED;
         }
@@ -320,7 +325,7 @@ run_alone(struct run run, uint32_t skipped_mask, const char *path, bool detail)
         struct mu_sim *sim = make_run(run);
         bool has_passed;
 
-        alarm(run_s_max(run));
+        limit_time(run);
         sim->faults.skipped_mask = skipped_mask;
         if (path) {
             sim->story.file =
