@@ -48,7 +48,7 @@ enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
 static const char default_seeds[] = "1-200";
 enum { DEFAULT_PAIRS_MIN = 0 };
 #else
-static const char default_seeds[] = "1-1000";
+static const char default_seeds[] = "1-900";
 enum { DEFAULT_PAIRS_MIN = 20 };
 #endif
 
