@@ -11,7 +11,7 @@
 #include "explain/annotate.h"
 #include "explain/why.h"
 #include "model/cib_status.h"
-#include "tools/muster/simulate.h"
+#include "tools/muster/simulate/simulate.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

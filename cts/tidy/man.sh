@@ -53,7 +53,7 @@ done
 
 # Levels: the names in their own table.
 sed -n -e '/mu_command_table_levels\[\]/,/^};/s/^    {"\([a-z]*\)".*/\1/p' \
-    "$top/tools/muster/command_table.c" >"$work/levels"
+    "$top/tools/muster/cli/command_table.c" >"$work/levels"
 sed -n -e 's/^\([a-z]*\) .*/\1/p' "$work/commands" | sort -u |
     while IFS= read -r level; do
         grep -qxF -- "$level" "$work/levels" ||
@@ -72,12 +72,12 @@ demand() { # NAMES PAGE BEFORE AFTER
 
 # Words of the crm shell that are refused: {"cluster copy", ...
 sed -n -e 's/^    {"\([a-z_ -]*\)",$/\1/p' -e 's/^    {"\([a-z_ -]*\)", .*/\1/p' \
-    "$top/tools/muster/refused.c" >"$work/refused words"
+    "$top/tools/muster/cli/refused.c" >"$work/refused words"
 demand "refused words" muster-crm.7 '^\.It Sy "?' '"?$'
 
 # Options: FLAG("--force", "-F", ... and VALUE(...), and those of the daemon.
 sed -n -e 's/^ *\(FLAG(\|VALUE(\|{\)"-\(-[a-z-]*\)".*/\2/p' \
-    "$top/tools/common/arguments.c" >"$work/options"
+    "$top/tools/common/cli/arguments.c" >"$work/options"
 demand options muster.8 '^\.It Fl (. , Fl )?' '( |$)'
 sed -n -e 's/^ *{"\([a-z-]*\)", \(no\|required\)_argument.*/-\1/p' \
     "$top/daemon/main.c" >"$work/options of the daemon"

@@ -136,17 +136,17 @@ class Options(OnFile):
             if "mu_setup_self_fencing_read(" in text:
                 text += source("tools/setup/self_fencing.c")
             if "mu_job_options_read(" in text:
-                text += source("tools/muster/job_options.c")
+                text += source("tools/muster/job/job_options.c")
             if "mu_muster_simulate_run(" in text:
-                text += source("tools/muster/simulate.c")
+                text += source("tools/muster/simulate/simulate.c")
             if command in ("status", "why", "simulate", "configure show"):
-                text += source("tools/muster/at.c")
+                text += source("tools/muster/cli/at.c")
             if re.search(r"mu_declare_|mu_muster_configure_put|mu_muster_draft_merge|MUSTER_RESTORE", text):
-                text += source("tools/muster/declare.c")
+                text += source("tools/muster/configure/declare.c")
             if command == "drill":
-                text += source("tools/muster/live_drill.c")
+                text += source("tools/muster/drill/live_drill.c")
             if command == "report":
-                text += source("tools/muster/report_logs.c")
+                text += source("tools/muster/history/report_logs.c")
             if option["name"] != "--format":
                 self.assertIn(option["name"], re.findall(READ, text), command)
         self.assertEqual(set(re.findall(READ, "".join(texts))) - {option["name"] for option in self.common},

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "tools/common/line_fold.h"
+#include "tools/common/cli/line_fold.h"
 
 #define FOOTER "Similar entries are summarized; use -v to list all.\n"
 

@@ -10,8 +10,8 @@
 #include "load/pace.h"
 #include "load/report.h"
 #include "show/loads.h"
-#include "tools/common/load_text.h"
-#include "tools/common/metrics_load.h"
+#include "tools/common/metrics/metrics_load.h"
+#include "tools/common/status/load_text.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define DAY_MS (1440 * MINUTE_MS)

@@ -4,7 +4,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "tools/common/machines.h"
+#include "tools/common/client/machines.h"
 
 START_TEST(a_slow_answer_is_no_slow_clock)
 {

@@ -9,7 +9,7 @@
 
 #include "base/arena.h"
 #include "show/counts.h"
-#include "tools/common/metrics_live.h"
+#include "tools/common/metrics/metrics_live.h"
 
 static struct mu_arena arena;
 static struct mu_text_buffer text;

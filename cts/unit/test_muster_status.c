@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/muster_status.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/status/muster_status.h"
 
 static struct mu_arena arena;
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/record.h"
+#include "tools/common/config/record.h"
 
 static struct mu_arena arena;
 

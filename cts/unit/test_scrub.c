@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/scrub.h"
+#include "tools/common/cli/scrub.h"
 
 static struct mu_arena arena;
 static struct mu_scrub scrub;

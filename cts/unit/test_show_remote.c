@@ -13,12 +13,12 @@
 #include "replica/feature.h"
 #include "show/notes.h"
 #include "show/show.h"
-#include "tools/common/field.h"
-#include "tools/common/metrics_live.h"
-#include "tools/common/muster_status.h"
-#include "tools/common/self_fencing_text.h"
-#include "tools/common/status_fold.h"
-#include "tools/muster/top_view.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/metrics/metrics_live.h"
+#include "tools/common/status/muster_status.h"
+#include "tools/common/status/self_fencing_text.h"
+#include "tools/common/status/status_fold.h"
+#include "tools/muster/status/top_view.h"
 
 enum { WORKERS = 200, SERVICES = 20, MEMBERS = 3, NOW_S = 1700000000 };
 

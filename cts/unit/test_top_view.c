@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "tools/muster/top_view.h"
+#include "tools/muster/status/top_view.h"
 
 enum { TEXT_SIZE_MAX = 1 << 16 };
 

@@ -12,7 +12,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 CLUSTER = f"{HERE}/../man/web.xml"
 DASHBOARD = f"{HERE}/../../daemon/web/muster-grafana.json"
 # Where the names stand that only a running cluster has.
-LIVE = f"{HERE}/../../tools/common/metrics_live.c"
+LIVE = f"{HERE}/../../tools/common/metrics/metrics_live.c"
 # What Prometheus itself adds to each sample.
 SCRAPED = {"instance", "job"}
 

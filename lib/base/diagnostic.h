@@ -4,7 +4,7 @@
 
 /* Diagnostic: describes an error, a warning or a notice, whichever module has found it.
  *
- * show/diagnostic.h renders it as JSON, and tools/common/diagnostic.h as text.
+ * show/diagnostic.h renders it as JSON, and tools/common/cli/diagnostic.h as text.
  *
  * Invariant: 'message', 'detail' and 'advice' are for users, and no code depends on their wording.
  * Strings are borrowed; those that do not apply are null. */

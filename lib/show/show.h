@@ -7,7 +7,7 @@
  * Each function makes one answer of a sight, or a part of one, as JSON.
  *
  * lib/show/status.c makes the fields of "muster status" for all programs;
- * tools/common/muster_status.c prints them as text. */
+ * tools/common/status/muster_status.c prints them as text. */
 
 #include <jansson.h>
 

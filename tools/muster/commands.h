@@ -6,8 +6,8 @@
  * have of each other. */
 
 #include "crm/crm.h"
-#include "tools/common/cib_edit.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
+#include "tools/common/config/cib_edit.h"
 
 /* All have one form; a row that allows no words leaves nothing to look at. */
 #pragma GCC diagnostic ignored "-Wunused-parameter"

@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 
-#include "tools/common/client.h"
-#include "tools/common/live.h"
-#include "tools/common/snapshot.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
+#include "tools/common/client/snapshot.h"
 #include "tools/muster/commands.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"

@@ -9,12 +9,12 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/cib_edit.h"
-#include "tools/common/client.h"
-#include "tools/common/field.h"
-#include "tools/common/live.h"
-#include "tools/common/machines.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
+#include "tools/common/client/machines.h"
+#include "tools/common/config/cib_edit.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/pairs.h"
 #include "tools/pcmk/pcmk.h"

@@ -12,9 +12,9 @@
 #include "doc/doc.h"
 #include "model/names.h"
 #include "sys/file_io.h"
-#include "tools/common/agents.h"
-#include "tools/common/capture.h"
-#include "tools/common/output.h"
+#include "tools/common/agent/agents.h"
+#include "tools/common/cli/capture.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 

@@ -10,8 +10,8 @@
 
 #include "base/text.h"
 #include "model/cib_update.h"
-#include "tools/common/cib_file.h"
-#include "tools/common/field.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/daemon.h"
 #include "tools/pcmk/pairs.h"
 #include "tools/pcmk/pcmk.h"

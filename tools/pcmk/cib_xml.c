@@ -7,8 +7,8 @@
 
 #include "base/digest.h"
 #include "model/names.h"
-#include "tools/common/cib_file.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/pcmk.h"
 
 enum { EXIT_SOFTWARE = 70 };

@@ -6,7 +6,7 @@
  * and printing XML, digests, and sending a request to a file or the cluster. */
 
 #include "model/cib_request.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Parses 'text', or else the file 'path' ("-": standard input). Returns null if
  * that fails, with the cause on standard error unless the file is missing. */

@@ -13,8 +13,8 @@
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
 #include "model/names.h"
-#include "tools/common/cib_file.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 

@@ -7,7 +7,7 @@
 #include "base/time.h"
 #include "model/failcount.h"
 #include "model/params.h"
-#include "tools/common/field.h"
+#include "tools/common/cli/field.h"
 #include "tools/pcmk/classic.h"
 
 /* What the cluster itself keeps in attributes. */

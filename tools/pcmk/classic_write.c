@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "model/names.h"
-#include "tools/common/field.h"
+#include "tools/common/cli/field.h"
 #include "tools/pcmk/classic_writer.h"
 #include "tools/pcmk/hash_order.h"
 

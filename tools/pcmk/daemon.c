@@ -11,7 +11,7 @@
 
 #include "doc/doc.h"
 #include "model/option.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Answers --list-options=TYPE in the selected output format: "cluster" for
  * crm_attribute, "primitive" or "fencing" for crm_resource. Text omits options

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "model/names.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"

@@ -8,8 +8,8 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/failcount.h"
-#include "tools/common/field.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/resource.h"
 #include "tools/pcmk/result.h"
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/result.h"
 
 const char *

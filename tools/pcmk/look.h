@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "model/params.h"
-#include "tools/common/classic_run.h"
+#include "tools/common/status/classic_run.h"
 #include "tools/pcmk/resource.h"
 
 struct mu_pcmk_look {

@@ -8,7 +8,7 @@
 
 #include "client/act_as.h"
 #include "model/names.h"
-#include "tools/common/record.h"
+#include "tools/common/config/record.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 

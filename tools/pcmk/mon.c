@@ -13,8 +13,8 @@
 
 #include "base/text.h"
 #include "sys/spawn.h"
-#include "tools/common/cib_file.h"
-#include "tools/common/classic_run.h"
+#include "tools/common/config/cib_file.h"
+#include "tools/common/status/classic_run.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 

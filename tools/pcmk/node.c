@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "crm/edit.h"
-#include "tools/common/cib_edit.h"
-#include "tools/common/field.h"
-#include "tools/common/status_fold.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/config/cib_edit.h"
+#include "tools/common/status/status_fold.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 #include "tools/pcmk/transient.h"

@@ -8,7 +8,7 @@
 #include "base/value.h"
 #include "model/names.h"
 #include "model/peer_words.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 

@@ -4,10 +4,10 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "tools/common/cib_file.h"
-#include "tools/common/client.h"
-#include "tools/common/field.h"
-#include "tools/common/snapshot.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/result.h"
 
 int

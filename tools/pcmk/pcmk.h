@@ -12,7 +12,7 @@
 #include <getopt.h>
 
 #include "doc/doc.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* What callers compare with; it says which behaviour they may expect. */
 #define MU_PCMK_PEER_VERSION "2.1.5"

@@ -9,8 +9,8 @@
 #include <time.h>
 
 #include "sched/sched.h"
-#include "tools/common/output.h"
-#include "tools/common/read_cib.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/config/read_cib.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/simulate.h"
 

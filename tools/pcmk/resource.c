@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "model/names.h"
-#include "tools/common/cib_file.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/daemon.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"

@@ -8,7 +8,7 @@
  * file is written after each step, so that its version is the same as with
  * Pacemaker. A cluster gets all steps as one revision, or none. */
 
-#include "tools/common/cib_edit.h"
+#include "tools/common/config/cib_edit.h"
 #include "tools/pcmk/look.h"
 
 struct mu_pcmk_change {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "model/failcount.h"
-#include "tools/common/request.h"
+#include "tools/common/client/request.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/timespec.h"
+#include "tools/common/cli/timespec.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/resource_change.h"
 #include "tools/pcmk/result.h"

@@ -9,7 +9,7 @@
 
 #include "doc/doc.h"
 #include "model/names.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/pcmk.h"
 
 static struct {

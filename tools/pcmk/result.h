@@ -14,7 +14,7 @@
 #include <stdbool.h>
 
 #include "base/text.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 enum {
     MU_PCMK_RESULT_OUTPUT_AS = 0x1000,

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "tools/common/cib_edit.h"
+#include "tools/common/config/cib_edit.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"

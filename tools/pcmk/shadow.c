@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/cib_file.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 

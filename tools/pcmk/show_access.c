@@ -8,8 +8,8 @@
 #include "model/cib_access.h"
 #include "model/cib_schema.h"
 #include "model/names.h"
-#include "tools/common/cib_file.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 

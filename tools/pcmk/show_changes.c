@@ -5,7 +5,7 @@
 
 #include "doc/doc_patch.h"
 #include "model/cib_update.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 

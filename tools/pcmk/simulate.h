@@ -6,7 +6,7 @@
 
 #include "doc/doc.h"
 #include "sched/plan.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 #include "tools/pcmk/classic_page.h"
 
 /* Upgrades 'doc' if its schema is older than 3.0, and validates it. Prints the

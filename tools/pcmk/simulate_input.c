@@ -3,7 +3,7 @@
 
 #include "model/cib_schema.h"
 #include "model/cib_upgrade.h"
-#include "tools/common/cib_file.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 #include "tools/pcmk/simulate.h"

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/common/request.h"
+#include "tools/common/client/request.h"
 #include "tools/pcmk/pcmk.h"
 
 static const struct mu_doc_element *

@@ -6,9 +6,9 @@
 
 #include "base/text.h"
 #include "base/value.h"
-#include "tools/common/cib_file.h"
-#include "tools/common/output.h"
-#include "tools/common/request.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/request.h"
+#include "tools/common/config/cib_file.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/resource.h"

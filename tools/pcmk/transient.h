@@ -8,7 +8,7 @@
  * the CIB. */
 
 #include "doc/doc.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Returns 'name', unless it is null or stands for the local node: then the node
  * that an agent runs on, or null outside an agent. */

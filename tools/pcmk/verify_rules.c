@@ -7,7 +7,7 @@
 #include "model/cib_request.h"
 #include "model/names.h"
 #include "model/option.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/pcmk/verify.h"
 
 #define ERROR(check, ...) \

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/arguments.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/followers.h"

@@ -19,7 +19,7 @@
 #include <stddef.h>
 
 #include "doc/doc.h"
-#include "tools/common/adoption.h"
+#include "tools/common/host/adoption.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
 

@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "sys/pcmk_command.h"
-#include "tools/common/agent_rules.h"
-#include "tools/common/output.h"
+#include "tools/common/agent/agent_rules.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/handover.h"

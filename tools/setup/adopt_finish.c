@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/followers.h"

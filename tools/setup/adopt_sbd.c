@@ -11,12 +11,12 @@
 #include "sys/agent_lease.h"
 #include "sys/clock.h"
 #include "sys/sbd_settings.h"
-#include "tools/common/capture.h"
-#include "tools/common/error.h"
-#include "tools/common/output.h"
-#include "tools/common/read_cib.h"
-#include "tools/common/sbd_task.h"
-#include "tools/common/snapshot.h"
+#include "tools/common/cli/capture.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/common/config/read_cib.h"
+#include "tools/common/host/sbd_task.h"
 
 enum { ASK_MS = 10000, ARM_MS = 60000, STOP_MS = 180000, PAUSE_US = 200000 };
 

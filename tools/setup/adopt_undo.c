@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/field.h"
-#include "tools/common/live.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/live.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"

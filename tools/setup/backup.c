@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "tools/common/cib_edit.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/config/cib_edit.h"
 #include "tools/setup/archive.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"

@@ -12,7 +12,7 @@
 #include "guard/control.h"
 #include "sys/clock.h"
 #include "sys/spawn.h"
-#include "tools/common/capture.h"
+#include "tools/common/cli/capture.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/state.h"
 

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "base/attr.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Returns whether this machine has a usable watchdog. '*ret_text' is its name, or else the
  * cause and the remedy. */

@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "crm/values.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/machine.h"
 
 #define MARK_ID "muster-adopt"

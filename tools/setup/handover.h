@@ -15,8 +15,8 @@
 
 #include "base/attr.h"
 #include "doc/doc.h"
-#include "tools/common/adoption.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
+#include "tools/common/host/adoption.h"
 #include "tools/setup/manager.h"
 
 /* Returns whether a handover has begun in 'cib'. */

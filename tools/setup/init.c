@@ -7,8 +7,8 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "tools/common/arguments.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
 #include "tools/setup/remote.h"

@@ -16,10 +16,10 @@
 
 #include "base/text.h"
 #include "sys/spawn.h"
-#include "tools/common/client.h"
-#include "tools/common/field.h"
-#include "tools/common/live.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 

@@ -15,7 +15,7 @@
 
 #include "base/attr.h"
 #include "model/ringconf.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 #define MU_SETUP_CONF "/etc/corosync/corosync.conf"
 #define MU_SETUP_KEY "/etc/corosync/authkey"

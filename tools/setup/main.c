@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "tools/common/client.h"
-#include "tools/common/local_daemon.h"
-#include "tools/muster/command_row.h"
+#include "tools/common/client/client.h"
+#include "tools/common/host/local_daemon.h"
+#include "tools/muster/cli/command_row.h"
 #include "tools/setup/setup.h"
 
 #define ARENA_SIZE_MAX ((size_t)1024 << 20)

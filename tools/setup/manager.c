@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/capture.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/capture.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/state.h"
 

@@ -13,7 +13,7 @@
 
 #include "base/attr.h"
 #include "doc/doc.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 struct mu_setup_manager {
     const char *name;     /* As people call it. */

@@ -9,9 +9,9 @@
 
 #include "api/node_query.h"
 #include "base/text.h"
-#include "tools/common/client.h"
-#include "tools/common/field.h"
-#include "tools/common/machines.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/machines.h"
 #include "tools/setup/machine.h"
 
 enum { RELOAD_MS = 60000, PAUSE_US = 200000 };

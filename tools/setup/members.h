@@ -13,7 +13,7 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "model/ringconf.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Returns the change that adds 'node'. */
 json_t *mu_setup_members_add(const struct mu_ringconf_node *node,

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/capture.h"
+#include "tools/common/cli/capture.h"
 #include "tools/setup/machine.h"
 
 enum {

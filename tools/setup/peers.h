@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "model/ringconf.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Returns the nodes whose musterd is connected to Corosync, with commas between
  * them; "" for none, null if Corosync does not answer. This node is left out

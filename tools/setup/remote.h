@@ -12,8 +12,8 @@
 
 #include "base/attr.h"
 #include "base/span.h"
-#include "tools/common/admission.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
+#include "tools/common/client/admission.h"
 #include "tools/setup/machine.h"
 
 #define MU_SETUP_REMOTE_UNIT "muster-remoted"

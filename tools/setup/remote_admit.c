@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/cib_edit.h"
-#include "tools/common/field.h"
-#include "tools/common/live.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/live.h"
+#include "tools/common/config/cib_edit.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/remote_entry.h"
 

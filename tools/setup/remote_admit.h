@@ -17,7 +17,7 @@
 
 #include "base/attr.h"
 #include "sys/remote_key.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 #include "tools/setup/channel.h"
 
 enum { MU_SETUP_REMOTE_BATCH_MAX = 64 };

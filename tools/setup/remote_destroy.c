@@ -6,9 +6,9 @@
 
 #include "base/text.h"
 #include "sys/remote_key.h"
-#include "tools/common/arguments.h"
-#include "tools/common/field.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/remote.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"

@@ -13,9 +13,9 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "model/remote_salt.h"
-#include "tools/common/cib_edit.h"
-#include "tools/common/field.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/config/cib_edit.h"
 #include "tools/setup/remote.h"
 
 /* A remote node prefers its former connection for a minute. */

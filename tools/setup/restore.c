@@ -10,9 +10,9 @@
 
 #include "doc/doc.h"
 #include "model/config.h"
-#include "tools/common/arguments.h"
-#include "tools/common/field.h"
-#include "tools/common/output.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
 #include "tools/setup/archive.h"
 #include "tools/setup/backup.h"
 #include "tools/setup/machine.h"

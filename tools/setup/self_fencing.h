@@ -13,7 +13,7 @@
 
 #include "base/attr.h"
 #include "model/ringconf.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 #define MU_SETUP_SELF_FENCING_CONFLICT                                                      \
     "cannot use --no-self-fencing: the cluster uses self-fencing; omit the option, or run " \

@@ -4,7 +4,7 @@
 #include "base/name_ranges.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "tools/common/field.h"
+#include "tools/common/cli/field.h"
 
 enum { NAMES_LENGTH_MAX = 400 };
 

@@ -9,8 +9,8 @@
 
 #include "base/attr.h"
 #include "model/ringconf.h"
-#include "tools/common/admission.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
+#include "tools/common/client/admission.h"
 
 /* The commands, by file. Each returns an exit code. */
 mu_tool_function mu_setup_init_run;

@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "client/connection.h"
 #include "sys/retire.h"
-#include "tools/common/local_settings.h"
+#include "tools/common/host/local_settings.h"
 #include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/attr.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Returns the state directory, as muster.conf sets it. */
 const char *mu_setup_state_directory(struct mu_tool *tool);

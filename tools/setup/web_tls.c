@@ -13,7 +13,7 @@
 
 #include "base/text.h"
 #include "sys/tls.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 enum {
     DAY_S = 24 * 3600,

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/common/arguments.h"
-#include "tools/common/cib_edit.h"
-#include "tools/muster/command_find.h"
-#include "tools/muster/command_table.h"
-#include "tools/muster/shadow.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/config/cib_edit.h"
+#include "tools/muster/cli/command_find.h"
+#include "tools/muster/cli/command_table.h"
+#include "tools/muster/configure/shadow.h"
 #include "tools/shell/session.h"
 
 enum { WAIT_MS = 500, KIND_SIZE = 64 };

@@ -11,7 +11,7 @@
  * and never waits for long. */
 
 #include "doc/doc.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* What is to be completed. Shared by complete*.c only. */
 struct mu_complete {

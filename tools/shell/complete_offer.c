@@ -6,11 +6,11 @@
 
 #include "base/text.h"
 #include "model/config.h"
-#include "tools/common/agents.h"
-#include "tools/common/client.h"
-#include "tools/common/field.h"
-#include "tools/common/output.h"
-#include "tools/muster/shadow.h"
+#include "tools/common/agent/agents.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+#include "tools/muster/configure/shadow.h"
 #include "tools/shell/complete.h"
 
 /* Which elements have the names of a kind. */

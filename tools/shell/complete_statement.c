@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "model/option.h"
-#include "tools/common/agents.h"
+#include "tools/common/agent/agents.h"
 #include "tools/shell/complete.h"
 
 enum { NOTE_SIZE = 200 };

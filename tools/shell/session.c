@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "tools/common/draft.h"
-#include "tools/common/error.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/config/draft.h"
 
 /* Everything that is kept in a session, so that it can be removed. */
 static const char *const names[] = {"shadow", "events", "source", "options"};

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #include "base/attr.h"
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Makes a private folder and sets 'tool->session'. Returns an exit code. */
 MU_NODISCARD int mu_session_open(struct mu_tool *tool);

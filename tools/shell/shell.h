@@ -11,7 +11,7 @@
  * "commit"; leaving the level asks what is to become of them, or commits when
  * nobody is there to ask and every line was good. */
 
-#include "tools/common/tool.h"
+#include "tools/common/cli/tool.h"
 
 /* Runs one command line with the options and the session of 'start'; 'argv[0]'
  * is the program's name. Returns an exit code. */

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/cli/node_spelling.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/text.h"
+#include "client/connection.h"
+#include "doc/doc.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/field.h"
+
+enum { TIMEOUT_MS = 2000 };
+
+/* Returns the daemon's result, or null. */
+static json_t *
+ask(const char *name)
+{
+    json_t *request = json_pack("{s:s}", "request", name);
+    struct mu_errbuf err = {0};
+    struct mu_connection *ipc;
+    json_t *answer = NULL;
+    json_t *result = NULL;
+
+    if (!mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err)) {
+        if (!mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err)) {
+            result = json_incref(json_object_get(answer, "result"));
+            json_decref(answer);
+        }
+        mu_connection_close(ipc);
+    }
+    json_decref(request);
+    return result;
+}
+
+/* Returns the CIB, or null. A pipe is left for the command to read. */
+static struct mu_doc *
+cib_read(struct mu_tool *tool)
+{
+    json_t *result = tool->file ? NULL : ask("cib");
+    const char *xml = mu_field_text(result, "xml");
+    size_t size = xml ? strlen(xml) : 0;
+    struct mu_errbuf err = {0};
+    struct mu_doc *doc = NULL;
+    struct stat file;
+    char *text;
+
+    if (tool->file && strcmp(tool->file, "-") != 0 &&
+        stat(tool->file, &file) == 0 && S_ISREG(file.st_mode) &&
+        !mu_tool_read_file(tool, tool->file, &text, &size)) {
+        xml = text;
+    }
+    if (xml && mu_doc_parse((struct mu_span){(const unsigned char *)xml, size},
+                            &doc, &err)) {
+        doc = NULL;
+    }
+    json_decref(result);
+    return doc;
+}
+
+/* Returns the nodes of 'cib' (may be null) as the request "nodes" lists them.
+ */
+static json_t *
+nodes_of(const struct mu_doc *cib)
+{
+    const struct mu_doc_element *top = cib ? mu_doc_root(cib) : NULL;
+    json_t *nodes = json_array();
+
+    for (const struct mu_doc_element *one = top; one;
+         one = mu_doc_walk(one, top)) {
+        if (mu_doc_is(one, "node")) {
+            (void)json_array_append_new(
+                nodes, json_pack("{s:s?}", "name", mu_doc_get(one, "uname")));
+        }
+    }
+    return json_pack("{s:o}", "nodes", nodes);
+}
+
+/* Returns the only node whose name differs from 'name' in case alone, or null.
+ */
+static const char *
+spelling_find(const json_t *nodes, const char *name)
+{
+    const char *found = NULL;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
+    {
+        const char *own = mu_field_text(one, "name");
+
+        if (own && mu_text_casecmp(own, name) == 0) {
+            if (found || strcmp(own, name) == 0) {
+                return NULL;
+            }
+            found = own;
+        }
+    }
+    return found;
+}
+
+/* What is fetched at most once, and only if a name needs it. */
+struct lookup {
+    bool is_fetched;
+    json_t *nodes;
+    struct mu_doc *cib;
+};
+
+/* Returns the cluster's spelling of 'name', or null to leave it. 'may_be_id'
+ * tells whether a resource may stand there instead. */
+static char *
+correct(struct mu_tool *tool, struct lookup *lookup, const char *name,
+        bool may_be_id)
+{
+    const char *spelling;
+
+    if (!lookup->is_fetched) {
+        lookup->is_fetched = true;
+        lookup->cib = tool->file ? cib_read(tool) : NULL;
+        lookup->nodes = tool->file ? nodes_of(lookup->cib) : ask("nodes");
+    }
+    spelling = spelling_find(lookup->nodes, name);
+    if (spelling && may_be_id && !lookup->cib) {
+        lookup->cib = cib_read(tool);
+    }
+    if (!spelling ||
+        (may_be_id && (!lookup->cib || mu_doc_find(mu_doc_root(lookup->cib), name)))) {
+        return NULL;
+    }
+    return mu_arena_strdup(&tool->arena, spelling);
+}
+
+void
+mu_node_spelling_correct(struct mu_tool *tool,
+                         const struct mu_tool_command *command, int argc,
+                         char **argv)
+{
+    const char *synopsis = command->synopsis;
+    bool has_nodes = !command->is_statement && strstr(synopsis, "NODE");
+    /* Names and values follow a leading NODE. */
+    bool is_first_only = strncmp(synopsis, "NODE ", strlen("NODE ")) == 0;
+    struct lookup lookup = {0};
+
+    for (size_t i = 0; i < tool->given.count; i++) {
+        struct mu_tool_given *given = &tool->given.items[i];
+        const char *spelling = given->option->kind == MU_ARGUMENT_NODE
+                                   ? correct(tool, &lookup, given->text, false)
+                                   : NULL;
+
+        given->text = spelling ? spelling : given->text;
+    }
+    for (int i = 0;
+         has_nodes && i < argc - tool->rest_count && (i == 0 || !is_first_only); i++) {
+        char *spelling =
+            correct(tool, &lookup, argv[i], strstr(synopsis, "RESOURCE") != NULL);
+
+        argv[i] = spelling ? spelling : argv[i];
+    }
+    json_decref(lookup.nodes);
+    mu_doc_free(lookup.cib);
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_TIMESPEC_H
+#define MU_TOOLS_COMMON_TIMESPEC_H
+
+/* Timespec: converts the dates and durations that users type, such as an expiry,
+ * into dates for the rules of a CIB. */
+
+#include <stdint.h>
+
+#include "tools/common/cli/tool.h"
+
+/* Reads a date (ISO 8601) or a span of time from now (PT5M, 2h, 90) as the
+ * crm shell's LIFETIME. '*ret_until' stays null for what is neither. Returns
+ * an exit code. */
+MU_NODISCARD int mu_timespec_read(struct mu_tool *tool, const char *text,
+                                  const char **ret_until);
+
+/* The same for the value of the option 'name', which must be one of them and
+ * lie in the future; says what is wrong. */
+MU_NODISCARD int mu_timespec_after(struct mu_tool *tool, const char *name,
+                                   const char *text, const char **ret_until);
+
+/* Reads the option 'name' as a time, or as a duration before now. '*ret_wall_ms' is unchanged
+ * if the option is absent. Returns an exit code. */
+MU_NODISCARD int mu_timespec_before(struct mu_tool *tool, const char *name, int64_t *ret_wall_ms);
+
+/* Returns a point in time as rules want it: "2026-11-21 21:00:00Z", on the
+ * tool's arena. */
+const char *mu_moment_text(struct mu_tool *tool, int64_t wall_ms);
+
+#endif /* MU_TOOLS_COMMON_TIMESPEC_H */

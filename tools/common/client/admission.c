@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/client/admission.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "sys/clock.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/client.h"
+
+static const char *
+action_send(struct mu_tool *tool, const struct mu_admission *admission, const char *action)
+{
+    json_t *answer = mu_client_exchange(json_pack(
+        "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*}", "request", "procedure-control", "action", action,
+        "kind", mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
+        (json_int_t)admission->owner, "duration_ms",
+        (json_int_t)(admission->duration_ms < INT32_MAX ? admission->duration_ms : INT32_MAX),
+        "move", admission->move));
+    const json_t *error = json_object_get(answer, "error");
+    const json_int_t code = json_integer_value(json_object_get(error, "code"));
+    const char *refusal = code == -EBUSY || code == -ECANCELED
+                              ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
+                              : NULL;
+
+    json_decref(answer);
+    return refusal;
+}
+
+const char *
+mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
+{
+    const bool is_check = tool->is_dry_run || !admission->node || admission->duration_ms <= 0;
+    const char *refusal;
+
+    if (tool->file || tool->draft) {
+        return NULL;
+    }
+    if (admission->owner == 0) {
+        admission->owner = mu_clock_monotonic_us() ^ ((int64_t)getpid() << 30);
+    }
+    refusal = action_send(tool, admission, is_check ? "check" : "start");
+    admission->is_started |= !is_check && !refusal;
+    return refusal;
+}
+
+void
+mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
+                     enum mu_procedure_action action)
+{
+    if (admission->is_started) {
+        (void)action_send(tool, admission, action == MU_PROCEDURE_CANCEL ? "cancel" : "finish");
+        admission->is_started = false;
+    }
+}
+
+const char *
+mu_admission_describe_current(const json_t *status, struct mu_arena *arena)
+{
+    return mu_arena_strdup(arena, mu_field_text(json_object_get(status, "procedure"), "text"));
+}

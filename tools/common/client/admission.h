@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_ADMISSION_H
+#define MU_TOOLS_COMMON_ADMISSION_H
+
+/* Asks the cluster to admit a procedure that a command directs; see job/procedure.h.
+ *
+ * Invariant: only a refusal by the admission rule stops a command. With an older daemon, or one that
+ * cannot store the record, the command goes on. A dry run records nothing. */
+
+#include <jansson.h>
+
+#include "job/procedure.h"
+#include "tools/common/cli/tool.h"
+
+struct mu_admission {
+    enum mu_procedure_kind kind;
+    const char *node;    /* Null: only check for a conflict. */
+    int64_t duration_ms; /* After this time, the procedure expires. */
+    json_t *move;        /* Of MU_PROCEDURE_BALANCE; borrowed. */
+    int64_t owner;       /* Set by the first request. */
+    bool is_started;
+};
+
+/* Starts or renews the procedure. Returns why it must not go on, or null. */
+const char *mu_admission_request(struct mu_tool *tool, struct mu_admission *admission);
+
+/* Finishes or cancels the procedure, if it was started. */
+void mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
+                          enum mu_procedure_action action);
+
+/* Returns the description of the procedure that 'status' shows, on 'arena'; or null. */
+const char *mu_admission_describe_current(const json_t *status, struct mu_arena *arena);
+
+#endif /* MU_TOOLS_COMMON_ADMISSION_H */

@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/client/client.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "client/connection.h"
+#include "model/ringconf.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/tool_past.h"
+#include "tools/common/host/local_daemon.h"
+
+enum {
+    TIMEOUT_MS = 30000,
+    SETTLE_MS = 300000,
+};
+
+/* Notes whether it was the user who was refused: the daemon is there then,
+ * which status has to tell from an outage. */
+static int
+connection_failed(struct mu_tool *tool, int error, const struct mu_errbuf *err)
+{
+    tool->is_refused = error == -EACCES || error == -EPERM;
+    (void)mu_tool_fail(tool, "%s", err->text);
+    return mu_client_exit(error);
+}
+
+int
+mu_client_exit(int error)
+{
+    return error == -EACCES || error == -EPERM || error == -ETIMEDOUT ||
+                   error == -E2BIG
+               ? MU_TOOL_FAILED
+               : MU_TOOL_NO_DAEMON;
+}
+
+/* Corosync's packages bring an example of one node, which nobody else can join.
+ */
+static bool
+is_alone(struct mu_tool *tool)
+{
+    struct mu_ringconf conf;
+    char *text = NULL;
+    size_t size;
+
+    if (getenv("MUSTER_SOCKET") ||
+        mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size)) {
+        return false;
+    }
+    mu_ringconf_read(&tool->arena, text, &conf);
+    return mu_ringconf_is_example(&conf);
+}
+
+int
+mu_client_refuse_file(const struct mu_tool *tool)
+{
+    return tool->file && !tool->shadow && !tool->is_peer
+               ? mu_error_needs_cluster(tool)
+               : MU_TOOL_OK;
+}
+
+int
+mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
+{
+    struct mu_errbuf err = {0};
+    bool is_absent;
+    int error;
+
+    if (mu_client_refuse_file(tool)) {
+        return MU_TOOL_FAILED;
+    }
+    error = mu_connection_open(NULL, TIMEOUT_MS, ret_ipc, &err);
+    is_absent = error == -ENOENT || error == -ECONNREFUSED;
+    if (is_absent && !getenv("MUSTER_SOCKET") && mu_local_daemon_is_remote()) {
+        mu_errbuf_set(&err, "%s", mu_local_daemon_explain_absence());
+    } else if (is_absent && is_alone(tool)) {
+        mu_errbuf_set(&err, "musterd is not running, and corosync.conf lists "
+                            "no other nodes; run \"muster cluster init\" to "
+                            "create a cluster, \"muster cluster join\" to join "
+                            "one, or \"systemctl start musterd\" to run a "
+                            "single node");
+    }
+    return error ? connection_failed(tool, error, &err) : MU_TOOL_OK;
+}
+
+int
+mu_client_ask(struct mu_tool *tool, json_t *request, json_t **ret_result)
+{
+    struct mu_client_answer answer = {0};
+    struct mu_connection *ipc = NULL;
+    int code = tool->past ? tool->past->ask(tool, mu_field_text(request, "request"), ret_result)
+                          : mu_client_open(tool, &ipc);
+
+    if (code || tool->past) {
+        json_decref(request);
+        return code;
+    }
+    code = mu_client_ask_on(tool, ipc, request,
+                            tool->timeout_ms >= 0 ? tool->timeout_ms
+                                                  : (int64_t)TIMEOUT_MS,
+                            &answer);
+    mu_connection_close(ipc);
+    if (!code) {
+        *ret_result = answer.result;
+    }
+    return code;
+}
+
+/* Reads what the daemon said, and takes the reference. Returns an exit code. */
+static int
+read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
+{
+    const json_t *error = json_object_get(json, "error");
+
+    if (error) {
+        const char *said = mu_field_text(error, "text");
+
+        answer->error = (int)mu_field_number(error, "code");
+        tool->is_refused = answer->error == -EACCES || answer->error == -EPERM;
+        answer->text = mu_arena_strdup(&tool->arena, said ? said : "refused");
+        json_decref(json);
+        return answer->takes_refusal ? MU_TOOL_FAILED
+                                     : mu_tool_fail(tool, "%s", answer->text);
+    }
+    answer->result = json_incref(json_object_get(json, "result"));
+    json_decref(json);
+    if (!answer->result) {
+        return mu_tool_fail(tool, "unexpected reply from musterd; run \"muster "
+                                  "version\" to check that muster and musterd "
+                                  "have the same version");
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_client_ask_on(struct mu_tool *tool, struct mu_connection *ipc,
+                 json_t *request, int64_t timeout_ms,
+                 struct mu_client_answer *answer)
+{
+    struct mu_errbuf err = {0};
+    json_t *received = NULL;
+    int error = mu_connection_ask(ipc, request, timeout_ms, &received, &err);
+
+    json_decref(request);
+    if (error == -ETIMEDOUT && answer->takes_refusal) {
+        answer->error = error;
+        answer->text = mu_arena_strdup(&tool->arena, err.text);
+        return MU_TOOL_FAILED;
+    }
+    if (error == -EINVAL || error == -EPROTO) {
+        return mu_tool_fail(tool, "%s", err.text);
+    }
+    if (error) {
+        return connection_failed(tool, error, &err);
+    }
+    return read_answer(tool, received, answer);
+}
+
+void
+mu_client_sign(const struct mu_tool *tool, json_t *request)
+{
+    const char *message = tool->message ? tool->message : tool->line;
+
+    (void)json_object_set_new(request, "program", json_string(tool->program));
+    if (message) {
+        (void)json_object_set_new(request, "message", json_string(message));
+    }
+}
+
+json_t *
+mu_client_try_status(void)
+{
+    return mu_client_try("status");
+}
+
+json_t *
+mu_client_exchange(json_t *request)
+{
+    struct mu_connection *ipc = NULL;
+    struct mu_errbuf err = {0};
+    json_t *answer = NULL;
+
+    if (mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err) < 0 ||
+        mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err) < 0) {
+        answer = NULL;
+    }
+    mu_connection_close(ipc);
+    json_decref(request);
+    return answer;
+}
+
+json_t *
+mu_client_try(const char *name)
+{
+    return mu_client_try_request(json_pack("{s:s}", "request", name));
+}
+
+json_t *
+mu_client_try_request(json_t *request)
+{
+    json_t *answer = mu_client_exchange(request);
+    json_t *result = json_incref(json_object_get(answer, "result"));
+
+    json_decref(answer);
+    return result;
+}
+
+bool
+mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refusal)
+{
+    json_t *answer =
+        mu_client_exchange(json_pack("{s:s, s:o}", "request", "authorize", "change", change));
+    const json_t *error = json_object_get(answer, "error");
+    json_int_t code = mu_field_number(error, "code");
+    bool is_permitted = json_object_get(answer, "result") != NULL;
+
+    *ret_refusal = code == -EACCES || code == -EPERM
+                       ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
+                       : NULL;
+    json_decref(answer);
+    return is_permitted;
+}
+
+/* The status lists the instances of a clone as "ID:NUMBER". */
+static bool
+is_resource(const json_t *status, const char *id)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const char *its = mu_field_text(one, "id");
+
+        if (id && its && mu_text_is_instance(its, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An idle cluster may have given up. Among the problems of a resource, only a failed
+ * operation has both a node and a time. */
+static void
+warn_of_failures(struct mu_tool *tool)
+{
+    json_t *status = mu_client_try_status();
+    const json_t *first = NULL;
+    const json_t *one;
+    size_t more = 0;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "problems"), i, one)
+    {
+        const char *since = mu_field_text(one, "since");
+        int64_t since_ms;
+
+        if (since && mu_time_parse(since, &since_ms) == 0 && since_ms >= tool->started_ms &&
+            mu_field_text(one, "node") && is_resource(status, mu_field_text(one, "what"))) {
+            more += first != NULL;
+            first = first ? first : one;
+        }
+    }
+    if (first) {
+        mu_tool_warn(tool, "resource \"%s\" on node \"%s\": %s%s; run \"muster status\"",
+                     mu_field_text(first, "what"), mu_field_text(first, "node"),
+                     mu_field_text(first, "text"),
+                     more > 0 ? mu_text_make(&tool->arena, " (and %zu more failure%s)", more,
+                                             more == 1 ? "" : "s")
+                              : "");
+    }
+    json_decref(status);
+}
+
+int
+mu_client_settle(struct mu_tool *tool)
+{
+    bool is_idle = false;
+    int code;
+
+    if (!tool->is_waiting || tool->is_dry_run || tool->file) {
+        return MU_TOOL_OK;
+    }
+    code = mu_client_wait_idle(tool, &is_idle);
+    if (!code && !is_idle) {
+        return mu_tool_fail(tool, "timed out waiting for the cluster to become "
+                                  "idle; run \"muster plan\" to see the "
+                                  "pending actions");
+    }
+    if (!code) {
+        warn_of_failures(tool);
+    }
+    return code;
+}
+
+int
+mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle)
+{
+    struct mu_client_answer answer = {.takes_refusal = true};
+    struct mu_connection *ipc;
+    int code = mu_client_open(tool, &ipc);
+
+    if (code) {
+        return code;
+    }
+    code = mu_client_ask_on(
+        tool, ipc, json_pack("{s:s}", "request", "wait"),
+        tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)SETTLE_MS, &answer);
+    mu_connection_close(ipc);
+    json_decref(answer.result);
+    *ret_is_idle = code == MU_TOOL_OK;
+    return code == MU_TOOL_FAILED ? MU_TOOL_OK : code;
+}

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/client/machines.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "tools/common/cli/field.h"
+#include "tools/common/client/client.h"
+#include "tools/common/status/status_fold.h"
+
+enum {
+    ANSWERS_MS = 5000,
+    DEVICES_MS = 60000, /* Fence devices are slow, and asked one by one. */
+};
+
+/* Remote nodes answer the query for host information and queries that name them, and are targets
+ * of fence devices. */
+static bool
+is_concerned(const json_t *node, const struct mu_node_query *query)
+{
+    if (!query || query->type == MU_NODE_QUERY_HOST_INFO) {
+        return !mu_field_is(node, "kind", "bundle");
+    }
+    return query->type == MU_NODE_QUERY_FENCING ? mu_field_is(node, "kind", "remote")
+                                                : mu_field_is(node, "name", query->node);
+}
+
+/* One entry for each node, members first; '*ret_members' are to answer. */
+static int
+nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_query *query,
+          json_t *machines, uint32_t *ret_members)
+{
+    struct mu_client_answer answer = {0};
+    json_t *remotes = json_array();
+    const json_t *node;
+    size_t i;
+    int code = mu_client_ask_on(
+        tool, ipc, json_pack("{s:s}", "request", "nodes"), ANSWERS_MS, &answer);
+
+    json_array_foreach(json_object_get(answer.result, "nodes"), i, node)
+    {
+        const char *name = mu_field_text(node, "name");
+        bool is_member = mu_field_is_true(node, "member");
+        bool is_remote = mu_status_fold_is_remote(node);
+
+        if (name && (!is_remote || is_concerned(node, query))) {
+            (void)json_array_append_new(
+                is_remote ? remotes : machines,
+                json_pack("{s:s, s:b, s:b, s:b, s:n}", "node", name, "member", is_member, "remote",
+                          is_remote, "unclean", mu_field_is(node, "state", "unclean"), "facts"));
+            *ret_members +=
+                is_member && !(is_remote && query && query->type == MU_NODE_QUERY_FENCING);
+        }
+    }
+    (void)json_array_extend(machines, remotes);
+    json_decref(remotes);
+    json_decref(answer.result);
+    return code;
+}
+
+int64_t
+mu_machines_bound_offset(int64_t read_ms, int64_t asked_ms, int64_t answered_ms)
+{
+    if (read_ms > answered_ms) {
+        return read_ms - answered_ms;
+    }
+    return read_ms < asked_ms ? read_ms - asked_ms : 0;
+}
+
+/* Takes the first answer of each node, and returns whether it was awaited. An unclean
+ * node that still runs answers too, but must not be counted in place of a member. */
+static bool
+answer_take(json_t *machines, const json_t *answer, int64_t asked_ms)
+{
+    const char *node = mu_field_text(answer, "node");
+    json_t *facts = json_object_get(answer, "facts");
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(machines, i, one)
+    {
+        if (node && mu_field_is(one, "node", node) && json_is_object(facts) &&
+            json_is_null(json_object_get(one, "facts"))) {
+            (void)json_object_set(one, "facts", facts);
+            (void)json_object_set_new(
+                one, "offset_ms",
+                json_integer(mu_machines_bound_offset(mu_field_number(facts, "wall_ms"), asked_ms,
+                                                      mu_tool_now_ms())));
+            return mu_field_is_true(one, "member");
+        }
+    }
+    return false;
+}
+
+struct round {
+    uint32_t members; /* How many nodes are to answer. */
+    int64_t asked_ms; /* Our clock before the query was sent. */
+    int64_t wait_ms;
+};
+
+static int
+answers_read(struct mu_tool *tool, struct mu_connection *ipc, json_t *machines,
+             const struct round *round)
+{
+    int64_t wait_ms = round->wait_ms;
+    int64_t deadline_ms = mu_tool_now_ms() + wait_ms;
+    struct mu_errbuf err = {0};
+    uint32_t answered = 0;
+
+    while (answered < round->members) {
+        int64_t left_ms = deadline_ms - mu_tool_now_ms();
+        char *text;
+        json_t *answer;
+        int error;
+
+        if (left_ms <= 0 || left_ms > wait_ms) {
+            break; /* Too late, or the clock was set. */
+        }
+        error = mu_connection_next_event(ipc, left_ms, &text, &err);
+        if (error == -ETIMEDOUT) {
+            break;
+        }
+        if (error) {
+            (void)mu_tool_fail(tool, "%s", err.text);
+            return mu_client_exit(error);
+        }
+        answer = json_loads(text, 0, NULL);
+        free(text);
+        answered += answer_take(machines, answer, round->asked_ms) ? 1 : 0;
+        json_decref(answer);
+    }
+    return MU_TOOL_OK;
+}
+
+json_t *
+mu_machines_request(struct mu_tool *tool, const struct mu_node_query *query)
+{
+    return json_pack("{s:s, s:s?}", "request", "survey", "name",
+                     query ? mu_node_query_format(query, &tool->arena) : NULL);
+}
+
+int
+mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
+                const struct mu_node_query *query, json_t **ret_machines)
+{
+    struct mu_client_answer answer = {0};
+    json_t *machines = json_array();
+    uint32_t members = 0;
+    int code = nodes_ask(tool, ipc, query, machines, &members);
+    const struct round round = {.members = query && query->node[0] ? 1 : members,
+                                .asked_ms = mu_tool_now_ms(),
+                                .wait_ms = query ? DEVICES_MS : ANSWERS_MS};
+
+    if (!code) {
+        code = mu_client_ask_on(tool, ipc, mu_machines_request(tool, query),
+                                2 * ANSWERS_MS, &answer);
+        json_decref(answer.result);
+    }
+    if (!code) {
+        code = answers_read(tool, ipc, machines, &round);
+    }
+    if (code) {
+        json_decref(machines);
+        return code;
+    }
+    *ret_machines = machines;
+    return MU_TOOL_OK;
+}

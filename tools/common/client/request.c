@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/client/request.h"
+
+#include "tools/common/cli/error.h"
+#include "tools/common/client/client.h"
+#include "tools/common/preview/no_primary.h"
+#include "tools/common/preview/request_preview.h"
+
+int
+mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs)
+{
+    json_t *request;
+    json_t *result = NULL;
+    int code;
+
+    if (tool->file) {
+        return mu_error_needs_cluster(tool);
+    }
+    request = json_pack("{s:s}", "request", name);
+    for (; pairs[0]; pairs += 2) {
+        if (pairs[1]) {
+            (void)json_object_set_new(request, pairs[0], json_string(pairs[1]));
+        }
+    }
+    code = mu_no_primary_before_wish(tool, request);
+    if (!code && tool->is_dry_run) {
+        code = mu_request_preview_show(tool, request);
+        json_decref(request);
+        return code;
+    }
+    if (code) {
+        json_decref(request);
+        return code;
+    }
+    mu_client_sign(tool, request);
+    code = mu_client_ask(tool, request, &result);
+    if (code) {
+        return code;
+    }
+    (void)mu_tool_answer(tool, result);
+    return MU_TOOL_OK;
+}

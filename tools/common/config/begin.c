@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/config/begin.h"
+
+#include <string.h>
+
+#include "model/cib_request.h"
+
+/* Tells the default that a cluster began with from what people have set. */
+#define BEGUN_ID "new-cluster-resource-stickiness"
+#define BEGUN_VALUE "1"
+
+static bool
+has_any(const struct mu_doc *doc, const char *section)
+{
+    const struct mu_doc_element *found = mu_cib_request_section(doc, section);
+
+    return found && mu_doc_first(found);
+}
+
+static bool
+has_stickiness(const struct mu_doc *doc)
+{
+    const struct mu_doc_element *top = mu_cib_request_section(doc, "rsc_defaults");
+
+    for (const struct mu_doc_element *at = top; at; at = mu_doc_walk(at, top)) {
+        if (mu_doc_is(at, "nvpair") && mu_doc_get(at, "name") &&
+            strcmp(mu_doc_get(at, "name"), "resource-stickiness") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A set with a rule does not always hold. */
+static struct mu_doc_element *
+defaults_get(struct mu_doc *doc)
+{
+    const struct mu_doc_element *section = mu_cib_request_section(doc, "rsc_defaults");
+    const struct mu_doc_element *set =
+        section ? mu_doc_first_named(section, "meta_attributes") : NULL;
+    struct mu_doc_element *made;
+
+    while (set && mu_doc_first_named(set, "rule")) {
+        set = mu_doc_next_named(set, "meta_attributes");
+    }
+    if (set) {
+        return mu_doc_edit(doc, set);
+    }
+    made =
+        section
+            ? mu_doc_edit(doc, section)
+            : mu_doc_add(mu_doc_edit(doc, mu_doc_parent(mu_cib_request_section(doc, "resources"))),
+                         "rsc_defaults");
+    made = mu_doc_add(made, "meta_attributes");
+    mu_doc_set(made, "id", "rsc-options");
+    return made;
+}
+
+/* What people have changed is theirs: it is not given again. */
+static void
+begun_release(struct mu_doc *doc)
+{
+    static const char plain_id[] = "rsc-options-resource-stickiness";
+    const struct mu_doc_element *root = mu_doc_root(doc);
+    const struct mu_doc_element *pair = mu_doc_find(root, BEGUN_ID);
+    const char *value = pair ? mu_doc_get(pair, "value") : NULL;
+
+    if (value && strcmp(value, BEGUN_VALUE) != 0 && !mu_doc_find(root, plain_id)) {
+        mu_doc_set(mu_doc_edit(doc, pair), "id", plain_id);
+    }
+}
+
+void
+mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
+{
+    struct mu_doc_element *pair;
+    struct mu_doc *before;
+    bool is_new;
+    bool was_begun;
+
+    begun_release(edit->doc);
+    if (!edit->base || edit->tool->file || !has_any(edit->doc, "resources") ||
+        has_stickiness(edit->doc) ||
+        mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
+        return;
+    }
+    is_new = !has_any(before, "resources") && !has_any(before, "constraints") &&
+             !has_any(before, "rsc_defaults");
+    was_begun = mu_doc_find(mu_doc_root(before), BEGUN_ID);
+    mu_doc_free(before);
+    if (!is_new && !(is_whole && was_begun)) {
+        return;
+    }
+    pair = mu_doc_add(defaults_get(edit->doc), "nvpair");
+    mu_doc_set(pair, "id", BEGUN_ID);
+    mu_doc_set(pair, "name", "resource-stickiness");
+    mu_doc_set(pair, "value", BEGUN_VALUE);
+    if (is_new) {
+        mu_tool_say(edit->tool,
+                    "new cluster: added rsc_defaults resource-stickiness=1, so "
+                    "that resources stay where they are running; set "
+                    "resource-stickiness=0 to spread them whenever a node joins");
+    }
+}

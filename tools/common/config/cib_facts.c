@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/config/cib_facts.h"
+
+#include "model/cib_request.h"
+
+#define SET    "cluster_property_set"
+#define SET_ID "cib-bootstrap-options"
+
+static void
+fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section,
+         const char *name, const char *value)
+{
+    const char *id = mu_text_make(&edit->tool->arena, SET_ID "-%s", name);
+    struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
+    struct mu_doc_element *added;
+    struct mu_doc_element *pair;
+
+    for (const struct mu_doc_element *one = mu_doc_first(section); one;
+         one = mu_doc_next(one)) {
+        if (mu_doc_first_with(one, "nvpair", "name", name) ||
+            mu_doc_find(one, id)) {
+            return;
+        }
+    }
+    added = mu_doc_edit(edit->facts, mu_doc_root(edit->facts));
+    if (!set) {
+        set = mu_doc_add(section, SET);
+        mu_doc_set(set, "id", SET_ID);
+        mu_doc_set(added, "id", SET_ID);
+    }
+    pair = mu_doc_add(set, "nvpair");
+    mu_doc_set(pair, "id", id);
+    mu_doc_set(pair, "name", name);
+    mu_doc_set(pair, "value", value);
+    mu_doc_append(added, mu_doc_make_copy(edit->facts, pair));
+}
+
+static struct mu_doc_element *
+section_of(const struct mu_cib_edit *edit)
+{
+    return mu_doc_edit(edit->doc,
+                       mu_cib_request_section(edit->doc, "crm_config"));
+}
+
+void
+mu_cib_facts_add(struct mu_cib_edit *edit, const char *cluster_name)
+{
+    struct mu_doc_element *section = section_of(edit);
+
+    if (!section) {
+        return;
+    }
+    edit->facts = mu_doc_new(SET);
+    fact_add(edit, section, "dc-version", MU_CIB_FACTS_VERSION);
+    fact_add(edit, section, "cluster-infrastructure", "corosync");
+    if (cluster_name) {
+        fact_add(edit, section, "cluster-name", cluster_name);
+    }
+}
+
+void
+mu_cib_facts_remove(struct mu_cib_edit *edit)
+{
+    struct mu_doc_element *section = edit->facts ? section_of(edit) : NULL;
+    struct mu_doc_element *set =
+        section ? mu_doc_first_with(section, SET, "id", SET_ID) : NULL;
+
+    if (!set) {
+        return;
+    }
+    for (const struct mu_doc_element *fact =
+             mu_doc_first(mu_doc_root(edit->facts));
+         fact; fact = mu_doc_next(fact)) {
+        const struct mu_doc_element *pair = mu_cib_request_victim(set, fact);
+
+        if (pair) {
+            mu_doc_remove(mu_doc_edit(edit->doc, pair));
+        }
+    }
+    if (!mu_doc_first_node(set) && mu_doc_get(mu_doc_root(edit->facts), "id")) {
+        mu_doc_remove(set);
+    }
+}

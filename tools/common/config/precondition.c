@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/config/precondition.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/time.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+
+#define OPTION "--if-revision"
+
+/* 'revision' is "0.12" or, as status shows it, has a third number that counts status updates. */
+static bool
+is_at(const char *revision, const char *base)
+{
+    size_t size = strlen(base);
+
+    return strncmp(revision, base, size) == 0 && (revision[size] == '\0' || revision[size] == '.');
+}
+
+static int
+check_file(const struct mu_cib_edit *edit, const char *expected)
+{
+    const char *admin_epoch = mu_doc_get(mu_doc_root(edit->doc), "admin_epoch");
+    const char *epoch = mu_doc_get(mu_doc_root(edit->doc), "epoch");
+    const char *current = mu_text_make(&edit->tool->arena, "%s.%s",
+                                       admin_epoch ? admin_epoch : "0", epoch ? epoch : "0");
+
+    if (is_at(expected, current)) {
+        return MU_TOOL_OK;
+    }
+    (void)mu_tool_fail(edit->tool,
+                       "cannot change \"%s\": the configuration is at revision %s, not %s; "
+                       "review the change with --dry-run",
+                       edit->tool->file, current, expected);
+    return MU_TOOL_MOVED;
+}
+
+int
+mu_precondition_check(const struct mu_cib_edit *edit)
+{
+    const char *expected = mu_arguments_text(edit->tool, OPTION);
+
+    if (!expected) {
+        return MU_TOOL_OK;
+    }
+    if (edit->tool->file) {
+        return check_file(edit, expected);
+    }
+    if (!edit->base || is_at(expected, edit->base)) {
+        return MU_TOOL_OK;
+    }
+    return mu_precondition_report(edit->tool, expected);
+}
+
+int
+mu_precondition_check_current(struct mu_tool *tool)
+{
+    const char *draft = tool->draft;
+    struct mu_cib_edit edit;
+    int code;
+
+    if (!mu_arguments_has(tool, OPTION)) {
+        return MU_TOOL_OK;
+    }
+    tool->draft = NULL;
+    code = mu_cib_edit_open(tool, false, &edit);
+    tool->draft = draft;
+    if (!code) {
+        code = mu_precondition_check(&edit);
+        mu_cib_edit_close(&edit);
+    }
+    return code;
+}
+
+void
+mu_precondition_release(struct mu_tool *tool)
+{
+    for (size_t i = 0; i < tool->given.count; i++) {
+        if (strcmp(tool->given.items[i].option->name, OPTION) == 0) {
+            tool->given.items[i].text = NULL;
+        }
+    }
+}
+
+const char *
+mu_precondition_author(struct mu_tool *tool, const json_t *revision)
+{
+    return mu_text_make(&tool->arena, "%s@%s", mu_field_text(revision, "by"),
+                        mu_field_text(revision, "node"));
+}
+
+const char *
+mu_precondition_time(struct mu_tool *tool, const json_t *revision)
+{
+    const char *at = mu_field_text(revision, "at");
+    char span[MU_TIME_SIZE];
+    int64_t at_ms;
+
+    if (!at || tool->is_utc || mu_time_parse(at, &at_ms) < 0) {
+        return at ? at : "?";
+    }
+    mu_time_span(mu_tool_now_ms() - at_ms, span);
+    return mu_text_make(&tool->arena, "%s ago", span);
+}
+
+int
+mu_precondition_report(struct mu_tool *tool, const char *since)
+{
+    json_t *answer = NULL;
+    const char *current;
+    const json_t *one;
+    size_t i;
+
+    if (mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"), &answer) != MU_TOOL_OK) {
+        return MU_TOOL_MOVED;
+    }
+    current = mu_field_text(answer, "current");
+    (void)mu_tool_fail(tool,
+                       "the configuration was modified after revision %s and "
+                       "is now at revision %s; nothing was changed; run "
+                       "\"muster diff %s\" to see the differences",
+                       since, current ? current : "none", since);
+    json_array_foreach(json_object_get(answer, "revisions"), i, one)
+    {
+        const char *name = mu_field_text(one, "revision");
+
+        if (name && is_at(since, name)) {
+            break;
+        }
+        mu_output_write(stderr, mu_text_make(&tool->arena, "  %s  %s, %s: %s\n", name,
+                                             mu_precondition_author(tool, one),
+                                             mu_precondition_time(tool, one),
+                                             mu_field_text(one, "message")));
+    }
+    json_decref(answer);
+    return MU_TOOL_MOVED;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_PRECONDITION_H
+#define MU_TOOLS_COMMON_PRECONDITION_H
+
+/* Precondition: implements --if-revision, and reports who changed the configuration first.
+ *
+ * The revision is checked before a command runs, and again in its first commit, which the
+ * daemon accepts only for that revision. Further commits of the command are not conditional:
+ * a command that has started to change the cluster must be able to finish. */
+
+#include "tools/common/config/cib_edit.h"
+
+/* Checks --if-revision, if it was given, against the cluster or file. Returns an exit code. */
+MU_NODISCARD int mu_precondition_check_current(struct mu_tool *tool);
+
+/* The same against the revision from which 'edit' was read. */
+MU_NODISCARD int mu_precondition_check(const struct mu_cib_edit *edit);
+
+/* Makes the remaining commits of the command unconditional. */
+void mu_precondition_release(struct mu_tool *tool);
+
+/* Prints an error that lists the revisions after 'since'. Returns MU_TOOL_MOVED. */
+int mu_precondition_report(struct mu_tool *tool, const char *since);
+
+/* Return the author and the time of an item of the response to "revisions". */
+const char *mu_precondition_author(struct mu_tool *tool, const json_t *revision);
+const char *mu_precondition_time(struct mu_tool *tool, const json_t *revision);
+
+#endif /* MU_TOOLS_COMMON_PRECONDITION_H */

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/config/validate.h"
+
+#include <string.h>
+
+#include "base/index.h"
+#include "base/text.h"
+#include "crm/verify.h"
+#include "job/schedule_config.h"
+#include "sys/nss.h"
+#include "sys/zone.h"
+#include "tools/common/agent/agents.h"
+#include "tools/common/cli/diagnostic.h"
+
+enum { WARNINGS_COUNT_MAX = 20 };
+
+static const char *
+agent_nearest(struct mu_arena *arena, const char *class, const char *provider,
+              const char *type)
+{
+    struct mu_agents_list types = {0};
+    const char *nearest;
+
+    if (strcmp(class, "ocf") == 0 || strcmp(class, "stonith") == 0) {
+        types = mu_agents_types(arena, class, provider);
+    }
+    nearest = mu_report_nearest(type, types.names, types.count);
+    return nearest && strcmp(nearest, type) != 0 ? nearest : NULL;
+}
+
+static bool
+has_user(const char *name)
+{
+    struct mu_nss_user user;
+
+    return mu_nss_find_user(name, &user);
+}
+
+int
+mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
+            const struct mu_validate_options *options, struct mu_report *report)
+{
+    struct mu_verify_options verify = {
+        .roles = options->roles,
+        .agent = mu_agent_rules_find,
+        .context = rules,
+        .nearest = agent_nearest,
+        .program = mu_agent_rules_program,
+        .unit_stop = options->skips_unit_stops ? NULL : mu_agents_unit_stop_ms,
+        .zones = &mu_zone_database,
+        .has_user = has_user,
+        .names = options->name ? &options->name : NULL,
+        .names_count = options->name ? 1 : 0,
+        .may_lack_agents = options->may_lack_agents,
+        .now_ms = mu_tool_now_ms(),
+    };
+
+    mu_report_init(report, rules->arena);
+    return mu_verify_config(doc, &verify, report);
+}
+
+static void
+warn_more(struct mu_tool *tool, size_t count)
+{
+    if (count > WARNINGS_COUNT_MAX) {
+        mu_tool_warn(tool, "%zu more warnings are not shown; run \"%s verify\"",
+                     count - WARNINGS_COUNT_MAX, tool->program);
+    }
+}
+
+void
+mu_validate_warn_read(struct mu_tool *tool, const char *thing,
+                      const struct mu_config *config)
+{
+    const char **lines =
+        mu_arena_new(&tool->arena, const char *, config->warnings_count + 1);
+
+    for (uint32_t i = 0; i < config->warnings_count; i++) {
+        lines[i] = mu_text_make(&tool->arena, "line %u: %s", config->warnings[i].line,
+                                config->warnings[i].message);
+    }
+    mu_tool_warn_all(tool, thing, lines, config->warnings_count);
+}
+
+void
+mu_validate_warn(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
+                 const struct mu_config *config)
+{
+    struct mu_agent_rules rules = {.arena = &tool->arena};
+    struct mu_validate_options options = {.may_lack_agents = true};
+    struct mu_report report;
+    struct mu_index said;
+    size_t count = 0;
+
+    mu_index_init(&said, &tool->arena);
+    mu_validate_warn_read(tool, thing, config);
+    for (uint32_t i = 0; i < config->warnings_count; i++) {
+        (void)mu_index_add(&said, config->warnings[i].message, 0);
+    }
+    (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is told. */
+    for (size_t i = 0; i < report.count; i++) {
+        if (mu_index_add(&said, report.items[i].message, 0) &&
+            ++count <= WARNINGS_COUNT_MAX) {
+            mu_tool_warn(tool, "%s: %s", thing, report.items[i].message);
+        }
+    }
+    warn_more(tool, count);
+}
+
+static void
+warn_new(struct mu_tool *tool, struct mu_validate_options options,
+         const struct mu_doc *before, const struct mu_doc *after)
+{
+    struct mu_agent_rules rules = {.arena = &tool->arena};
+    struct mu_report old = {0};
+    struct mu_report new;
+    struct mu_index known;
+    size_t count = 0;
+
+    if (before) {
+        (void)(mu_validate(&rules, before, &options, &old) != 0);
+    }
+    (void)(mu_validate(&rules, after, &options, &new) != 0); /* It is told. */
+    mu_index_init(&known, &tool->arena);
+    for (size_t i = 0; i < old.count; i++) {
+        (void)mu_index_add(&known, old.items[i].message, 0);
+    }
+    for (size_t i = 0; i < new.count; i++) {
+        if (mu_index_add(&known, new.items[i].message, 0) &&
+            ++count <= WARNINGS_COUNT_MAX) {
+            mu_diagnostic_add(tool, &new.items[i]);
+            mu_tool_warn(tool, "%s", new.items[i].message);
+        }
+    }
+    warn_more(tool, count);
+}
+
+void
+mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const struct mu_errbuf *err)
+{
+    struct mu_report report;
+    size_t count = 0;
+
+    mu_report_init(&report, &tool->arena);
+    if (mu_verify_config(doc, &(struct mu_verify_options){0}, &report) < 0) {
+        for (size_t i = 0; i < report.count && count < MU_REPORT_TOLD_MAX; i++) {
+            if (report.items[i].severity == MU_SEVERITY_ERROR) {
+                mu_diagnostic_add(tool, &report.items[i]);
+                count++;
+            }
+        }
+    }
+    if (count == 0) {
+        mu_diagnostic_add(tool, &(struct mu_diagnostic){
+                                    .code = MU_CODE_VALUE, .field = err->field, .message = err->text});
+    }
+}
+
+enum mu_verify_roles
+mu_validate_roles(const struct mu_tool *tool)
+{
+    return tool->draft ? MU_VERIFY_ROLES_LATER : MU_VERIFY_ROLES_TOO;
+}
+
+void
+mu_validate_warn_new(struct mu_tool *tool, const char *name,
+                     const struct mu_doc *before, const struct mu_doc *after)
+{
+    warn_new(tool,
+             (struct mu_validate_options){
+                 .name = name, .may_lack_agents = true, .roles = mu_validate_roles(tool)},
+             before, after);
+}
+
+void
+mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
+                       const struct mu_doc *after)
+{
+    warn_new(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before, after);
+}
+
+static bool
+has_schedule(const struct mu_doc *doc)
+{
+    const struct mu_doc_element *top = mu_doc_root(doc);
+
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        if (mu_text_equal_or_null(mu_doc_get(one, "type"), "schedule")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct mu_diagnostic
+mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
+                                const struct mu_doc *after)
+{
+    struct mu_errbuf err = {.text = ""};
+    const struct mu_schedule_reader reader = {
+        .arena = &tool->arena, .zones = &mu_zone_database, .err = &err};
+    const struct mu_config *former = NULL;
+    const struct mu_config *config;
+    struct mu_doc *doc = NULL;
+
+    if (!has_schedule(after) ||
+        mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
+        mu_schedule_config_check_change(&reader, config, NULL) == 0) {
+        return (struct mu_diagnostic){0};
+    }
+    if (mu_doc_parse(before, &doc, NULL) < 0 ||
+        mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
+        former = NULL;
+    }
+    mu_doc_free(doc);
+    return mu_schedule_config_check_change(&reader, config, former) < 0
+               ? (struct mu_diagnostic){.field = err.field,
+                                        .message = mu_arena_strdup(&tool->arena, err.text)}
+               : (struct mu_diagnostic){0};
+}
+
+int
+mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
+{
+    const struct mu_diagnostic fault = mu_validate_find_schedule_fault(tool, before, after);
+
+    return fault.message ? mu_tool_reject(tool, MU_TOOL_FAILED, fault.field,
+                                          "%s; nothing was changed", fault.message)
+                         : MU_TOOL_OK;
+}

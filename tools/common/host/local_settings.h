@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_COMMON_LOCAL_SETTINGS_H
+#define MU_TOOLS_COMMON_LOCAL_SETTINGS_H
+
+/* Local settings: reads this node's muster.conf for a command. */
+
+#include "sys/settings.h"
+#include "tools/common/cli/tool.h"
+
+/* Returns the settings on the tool's arena. An invalid file causes a warning. */
+const struct mu_settings *mu_local_settings_read(struct mu_tool *tool);
+
+#endif /* MU_TOOLS_COMMON_LOCAL_SETTINGS_H */

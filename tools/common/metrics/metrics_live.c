@@ -1,0 +1,508 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/metrics/metrics_live.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/time.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/metrics/metric.h"
+#include "tools/common/metrics/metrics_job.h"
+#include "tools/common/status/muster_status.h"
+#include "tools/common/status/status_fold.h"
+
+void
+mu_metrics_live_add_value(struct mu_text_buffer *text, const char *value)
+{
+    for (; value && *value; value++) {
+        if (*value == '\n') {
+            mu_text_buffer_add(text, "\\n");
+        } else {
+            mu_text_buffer_add(text, "%s%c",
+                               *value == '"' || *value == '\\' ? "\\" : "", *value);
+        }
+    }
+}
+
+static void
+add_gauge(struct mu_text_buffer *text, const char *name, const char *help,
+          int64_t value)
+{
+    mu_metric_head(text, name, "gauge", help);
+    mu_text_buffer_add(text, "%s %" PRId64 "\n", name, value);
+}
+
+/* ---- As things stand ------------------------------------------------------------- */
+
+/* What an operator would call the state of a resource: one that is on its way is not
+ * broken. */
+static const char *
+state_of(const json_t *resource)
+{
+    if (mu_field_is(resource, "state", "unknown")) {
+        return "unknown";
+    }
+    if (mu_field_text(resource, "pending")) {
+        return "moving";
+    }
+    if (mu_field_is_true(resource, "failed") || mu_field_is_true(resource, "blocked")) {
+        return "broken";
+    }
+    return json_array_size(json_object_get(resource, "nodes")) > 0 ? "running"
+                                                                   : "stopped";
+}
+
+static void
+add_resources(const json_t *status, struct mu_text_buffer *text)
+{
+    static const char *const states[] = {"running", "stopped", "moving", "broken",
+                                         "unknown"};
+    const json_t *resource;
+    size_t i;
+
+    mu_metric_head(text, "muster_resources", "gauge",
+                   "Number of resources in each state");
+    for (size_t j = 0; j < sizeof(states) / sizeof(states[0]); j++) {
+        unsigned count = 0;
+
+        json_array_foreach(json_object_get(status, "resources"), i, resource)
+        {
+            const char *kind = mu_field_text(resource, "kind");
+
+            count += kind && strcmp(kind, "primitive") == 0 &&
+                             strcmp(state_of(resource), states[j]) == 0
+                         ? 1
+                         : 0;
+        }
+        mu_text_buffer_add(text, "muster_resources{state=\"%s\"} %u\n", states[j],
+                           count);
+    }
+}
+
+static void
+add_down(const json_t *status, struct mu_text_buffer *text)
+{
+    const json_t *id;
+    size_t i;
+
+    mu_metric_head(text, "muster_resource_down", "gauge",
+                   "Resources that should be running but are down, with no recovery "
+                   "in progress");
+    json_array_foreach(json_object_get(status, "down"), i, id)
+    {
+        mu_text_buffer_add(text, "muster_resource_down{resource=\"");
+        mu_metrics_live_add_value(text, json_string_value(id));
+        mu_text_buffer_add(text, "\"} 1\n");
+    }
+}
+
+static void
+add_overrides(const json_t *status, struct mu_text_buffer *text)
+{
+    const char *now = mu_field_text(status, "now");
+    const json_t *one;
+    int64_t now_ms;
+    size_t i;
+
+    if (!now || mu_time_parse(now, &now_ms) < 0) {
+        return;
+    }
+    mu_metric_head(text, "muster_override_age_seconds", "gauge",
+                   "Age of each manual override, such as a ban, standby or "
+                   "maintenance");
+    json_array_foreach(json_object_get(status, "overrides"), i, one)
+    {
+        static const char *const labels[] = {"id", "kind", "resource", "node"};
+        const char *since = mu_field_text(one, "since");
+        int64_t since_ms;
+
+        if (!since || mu_time_parse(since, &since_ms) < 0) {
+            continue;
+        }
+        mu_text_buffer_add(text, "muster_override_age_seconds");
+        for (size_t j = 0; j < sizeof(labels) / sizeof(labels[0]); j++) {
+            mu_text_buffer_add(text, "%s%s=\"", j == 0 ? "{" : ",", labels[j]);
+            mu_metrics_live_add_value(text, mu_field_text(one, labels[j]));
+            mu_text_buffer_add(text, "\"");
+        }
+        mu_text_buffer_add(text, "} %" PRId64 "\n", (now_ms - since_ms) / 1000);
+    }
+}
+
+static void
+add_leases(const json_t *nodes, struct mu_text_buffer *text)
+{
+    static const char *const states[] = {"armed", "degraded", "no-lease", "unarmed", "unknown"};
+    const json_t *node;
+    size_t i;
+
+    mu_metric_head(text, "muster_lease_state", "gauge",
+                   "Whether the self-fencing of an online node is in the given state (1) or not (0)");
+    json_array_foreach(nodes, i, node)
+    {
+        const json_t *lease = json_object_get(node, "lease");
+
+        for (size_t k = 0; json_is_object(lease) && mu_field_is_true(node, "online") &&
+                           k < sizeof(states) / sizeof(states[0]);
+             k++) {
+            mu_text_buffer_add(text, "muster_lease_state{node=\"");
+            mu_metrics_live_add_value(text, mu_field_text(node, "name"));
+            mu_text_buffer_add(text, "\",state=\"%s\"} %d\n", states[k],
+                               mu_field_is(lease, "state", states[k]));
+        }
+    }
+    mu_metric_head(text, "muster_node_self_reset", "gauge",
+                   "Whether the previous boot of a node was ended by its own muster-guard");
+    json_array_foreach(nodes, i, node)
+    {
+        const json_t *lease = json_object_get(node, "lease");
+
+        if (json_is_object(lease) && !mu_field_is(lease, "state", "unknown")) {
+            mu_metric_sample(text, "muster_node_self_reset", "node", mu_field_text(node, "name"),
+                             mu_field_text(lease, "last_reset") != NULL);
+        }
+    }
+}
+
+static void
+add_seconds(struct mu_text_buffer *text, const char *name, const char *help, int64_t ms)
+{
+    if (ms > 0) {
+        mu_metric_head(text, name, "gauge", help);
+        mu_text_buffer_add(text, "%s %" PRId64 ".%03" PRId64 "\n", name, ms / 1000, ms % 1000);
+    }
+}
+
+/* What is unknown has no sample. */
+static void
+add_self_fencing(const json_t *status, struct mu_text_buffer *text)
+{
+    const json_t *summary = json_object_get(json_object_get(status, "cluster"), "self_fencing");
+    const json_t *witness = json_object_get(json_object_get(summary, "witness"), "granting");
+    const json_t *disk;
+    size_t i;
+
+    if (!json_is_object(summary)) {
+        return;
+    }
+    add_leases(json_object_get(status, "nodes"), text);
+    add_seconds(text, "muster_lease_failover_seconds",
+                "Time from the loss of an armed node until its lease has expired",
+                mu_field_number(summary, "failover_ms"));
+    add_seconds(text, "muster_lease_outage_seconds",
+                "Longest network outage that resets no armed node",
+                mu_field_number(summary, "outage_ms"));
+    if (mu_field_number(summary, "remote_online") > 0) {
+        add_gauge(text, "muster_remote_nodes_unarmed",
+                  "Number of online remote nodes that cannot be fenced by lease",
+                  mu_field_number(summary, "remote_online") -
+                      mu_field_number(summary, "remote_armed"));
+    }
+    if (json_is_boolean(witness)) {
+        add_gauge(text, "muster_witness_granting",
+                  "Whether the witness grants leases to all online nodes", json_is_true(witness));
+    }
+    mu_metric_head(text, "muster_sbd_disk_granting", "gauge",
+                   "Whether an SBD disk grants leases to all online nodes");
+    json_array_foreach(json_object_get(summary, "disks"), i, disk)
+    {
+        if (json_is_boolean(json_object_get(disk, "granting"))) {
+            mu_metric_sample(text, "muster_sbd_disk_granting", "path", mu_field_text(disk, "path"),
+                             mu_field_is_true(disk, "granting"));
+        }
+    }
+}
+
+static void
+add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
+{
+    static const char *const states[] = {"online",  "standby", "maintenance",
+                                         "pending", "unclean", "offline"};
+    const json_t *nodes = json_object_get(status, "nodes");
+    unsigned counts[sizeof(states) / sizeof(states[0])] = {0};
+    json_t *hosts = json_object();
+    bool has_any = false;
+    const json_t *node;
+    const char *name;
+    json_t *count;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        const char *host = mu_field_text(node, "connection_host");
+
+        if (host) {
+            (void)json_object_set_new(hosts, host, json_integer(mu_field_number(hosts, host) + 1));
+        }
+        for (size_t k = 0; k < sizeof(states) / sizeof(states[0]); k++) {
+            counts[k] += mu_status_fold_is_remote(node) && mu_field_is(node, "state", states[k]);
+        }
+        has_any |= mu_status_fold_is_remote(node);
+    }
+    if (has_any) {
+        mu_metric_head(text, "muster_remote_nodes", "gauge",
+                       "Number of remote, guest and bundle nodes in each state");
+        for (size_t k = 0; k < sizeof(states) / sizeof(states[0]); k++) {
+            mu_metric_sample(text, "muster_remote_nodes", "state", states[k], counts[k]);
+        }
+        mu_metric_head(text, "muster_remote_connections", "gauge",
+                       "Number of connections that a member holds");
+        json_object_foreach(hosts, name, count)
+        {
+            mu_metric_sample(text, "muster_remote_connections", "node", name,
+                             json_integer_value(count));
+        }
+        add_gauge(text, "muster_remote_fencing_paused",
+                  "Whether the fencing of remote nodes is paused because many are unreachable",
+                  mu_field_is_true(json_object_get(status, "cluster"), "remote_fencing_paused"));
+    }
+    json_decref(hosts);
+}
+
+void
+mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
+{
+    const json_t *cluster = json_object_get(status, "cluster");
+    const json_t *device = json_object_get(cluster, "quorum_device");
+    const char *revision = mu_field_text(cluster, "revision");
+
+    add_gauge(text, "muster_health",
+              "Cluster health: 0 healthy, 1 degraded, 2 "
+              "outage",
+              mu_muster_status_exit(status));
+    if (json_is_integer(json_object_get(cluster, "tolerates"))) {
+        add_gauge(text, "muster_tolerated_node_failures",
+                  "Number of node failures that the cluster tolerates",
+                  mu_field_number(cluster, "tolerates"));
+    }
+    if (json_is_object(device)) {
+        add_gauge(text, "muster_quorum_device_voting",
+                  "Whether the quorum device is voting for all members",
+                  mu_field_is_true(device, "voting"));
+    }
+    add_self_fencing(status, text);
+    add_remote_nodes(status, text);
+    add_resources(status, text);
+    add_down(status, text);
+    add_overrides(status, text);
+    mu_metrics_job_add_status(status, text);
+    mu_metric_head(text, "muster_revision_info", "gauge",
+                   "Current configuration revision");
+    mu_text_buffer_add(text, "muster_revision_info{revision=\"");
+    mu_metrics_live_add_value(text, revision);
+    mu_text_buffer_add(text, "\"} 1\n");
+}
+
+/* ---- What has been counted ------------------------------------------------------- */
+
+/* One histogram: a row of counts and the limits of its steps. */
+static void
+add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
+              struct mu_text_buffer *text)
+{
+    const char *task = mu_field_text(row, "task");
+    struct mu_text_buffer labels;
+    const json_t *step_ms;
+    int64_t sum_ms = mu_field_number(row, "sum_ms");
+    size_t i;
+
+    mu_text_buffer_init(&labels, text->arena);
+    if (task && *task) {
+        mu_text_buffer_add(&labels, "task=\"");
+        mu_metrics_live_add_value(&labels, task);
+        mu_text_buffer_add(&labels, "\",result=\"");
+        mu_metrics_live_add_value(&labels, mu_field_text(row, "result"));
+        mu_text_buffer_add(&labels, "\"");
+    }
+    json_array_foreach(steps_ms, i, step_ms)
+    {
+        int64_t ms = json_integer_value(step_ms);
+
+        mu_text_buffer_add(
+            text, "%s_bucket{%s%sle=\"%" PRId64 ".%03" PRId64 "\"} %" PRId64 "\n", name,
+            labels.data ? labels.data : "", labels.data ? "," : "", ms / 1000, ms % 1000,
+            (int64_t)json_integer_value(
+                json_array_get(json_object_get(row, "steps"), i)));
+    }
+    mu_text_buffer_add(text, "%s_bucket{%s%sle=\"+Inf\"} %" PRId64 "\n", name,
+                       labels.data ? labels.data : "", labels.data ? "," : "",
+                       mu_field_number(row, "count"));
+    for (unsigned j = 0; j < 2; j++) {
+        mu_text_buffer_add(text, "%s_%s%s%s%s ", name, j ? "sum" : "count",
+                           labels.data ? "{" : "", labels.data ? labels.data : "",
+                           labels.data ? "}" : "");
+        if (j) {
+            mu_text_buffer_add(text, "%" PRId64 ".%03" PRId64 "\n", sum_ms / 1000,
+                               sum_ms % 1000);
+        } else {
+            mu_text_buffer_add(text, "%" PRId64 "\n", mu_field_number(row, "count"));
+        }
+    }
+}
+
+static bool
+has_row(const json_t *counts, const char *kind, const char *task, const char *result)
+{
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(json_object_get(counts, "rows"), i, row)
+    {
+        if (mu_field_is(row, "kind", kind) &&
+            (!*task || (mu_field_is(row, "task", task) && mu_field_is(row, "result", result)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* increase() misses the first event of a series unless it has seen a zero before. */
+static void
+add_zeros(const char *name, const char *kind, const json_t *counts,
+          struct mu_text_buffer *text)
+{
+    static const char *const common[][3] = {
+        {"failover", "", ""},           {"fencing", "reboot", "ok"},
+        {"fencing", "reboot", "failed"}, {"operation", "start", "ok"},
+        {"operation", "start", "failed"}, {"operation", "stop", "ok"},
+        {"operation", "stop", "failed"},  {"operation", "monitor", "failed"},
+    };
+
+    for (size_t i = 0; i < sizeof(common) / sizeof(common[0]); i++) {
+        const char *task = common[i][1];
+        const char *result = common[i][2];
+
+        if (strcmp(common[i][0], kind) == 0 && !has_row(counts, kind, task, result)) {
+            json_t *row = json_pack("{s:s, s:s}", "task", task, "result", result);
+
+            add_histogram(name, row, json_object_get(counts, "steps_ms"), text);
+            json_decref(row);
+        }
+    }
+}
+
+void
+mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
+{
+    static const struct {
+        const char *kind;
+        const char *name;
+        const char *help;
+    } families[] = {
+        {"operation", "muster_operation_seconds",
+         "Duration of resource agent "
+         "operations"},
+        {"fencing", "muster_fencing_seconds", "Duration of fencing operations"},
+        {"failover", "muster_failover_seconds",
+         "Time from a failure until the cluster is idle again"},
+        {"plan", "muster_plan_seconds",
+         "Duration of the scheduler run that this node used to report the "
+         "status"},
+    };
+    const json_t *outlook = json_object_get(counts, "outlook");
+    const json_t *row;
+    size_t i;
+
+    for (size_t j = 0; j < sizeof(families) / sizeof(families[0]); j++) {
+        mu_metric_head(text, families[j].name, "histogram", families[j].help);
+        json_array_foreach(json_object_get(counts, "rows"), i, row)
+        {
+            const char *kind = mu_field_text(row, "kind");
+
+            if (kind && strcmp(kind, families[j].kind) == 0) {
+                add_histogram(families[j].name, row,
+                              json_object_get(counts, "steps_ms"), text);
+            }
+        }
+        add_zeros(families[j].name, families[j].kind, counts, text);
+    }
+    mu_metrics_job_add_counts(counts, text);
+    if (outlook) {
+        add_gauge(text, "muster_nodes_needed",
+                  "Nodes whose failure would cause a "
+                  "resource outage",
+                  mu_field_number(outlook, "lost_nodes"));
+        add_gauge(text, "muster_node_pairs_needed",
+                  "Pairs of nodes whose joint failure would cause a resource "
+                  "outage",
+                  mu_field_number(outlook, "lost_pairs"));
+    }
+}
+
+/* ---- What Corosync says ----------------------------------------------------------- */
+
+/* The name of the node with this id; null: it is not known. */
+static const char *
+name_of(const json_t *status, int64_t id)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        if (mu_field_number(node, "id") == id) {
+            return mu_field_text(node, "name");
+        }
+    }
+    return NULL;
+}
+
+static void
+add_links(const json_t *ring, struct mu_text_buffer *text)
+{
+    const json_t *link;
+    unsigned faulty_count = 0;
+    size_t i;
+
+    mu_metric_head(text, "ha_cluster_corosync_rings", "gauge",
+                   "Whether each Corosync link reaches all members (1) or not (0)");
+    json_array_foreach(json_object_get(ring, "links"), i, link)
+    {
+        bool is_faulty = mu_field_is_true(link, "is_faulty");
+
+        faulty_count += is_faulty;
+        mu_text_buffer_add(text,
+                           "ha_cluster_corosync_rings{ring_id=\"%s\",node_id=\"%" PRId64
+                           "\",number=\"%" PRId64 "\",address=\"",
+                           mu_field_text(ring, "ring"), mu_field_number(ring, "node_id"),
+                           mu_field_number(link, "link"));
+        mu_metrics_live_add_value(text, mu_field_text(link, "address"));
+        mu_text_buffer_add(text, "\"} %d\n", !is_faulty);
+    }
+    add_gauge(text, "ha_cluster_corosync_ring_errors",
+              "Corosync links that do not reach all members", faulty_count);
+}
+
+void
+mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
+                         struct mu_text_buffer *text)
+{
+    static const char *const types[] = {"expected_votes", "highest_expected",
+                                        "total_votes", "quorum"};
+    const json_t *votes = json_object_get(ring, "votes");
+    const json_t *member;
+    size_t i;
+
+    if (!json_is_object(votes)) {
+        return;
+    }
+    mu_metric_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
+                   "Expected votes, total votes and votes required for quorum");
+    for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        mu_text_buffer_add(text, "ha_cluster_corosync_quorum_votes{type=\"%s\"} %" PRId64 "\n",
+                           types[i], mu_field_number(votes, types[i]));
+    }
+    mu_metric_head(text, "ha_cluster_corosync_member_votes", "gauge", "Votes of each member");
+    json_array_foreach(json_object_get(ring, "members"), i, member)
+    {
+        int64_t id = mu_field_number(member, "id");
+
+        mu_text_buffer_add(
+            text, "ha_cluster_corosync_member_votes{node_id=\"%" PRId64 "\",node=\"", id);
+        mu_metrics_live_add_value(text, name_of(status, id));
+        mu_text_buffer_add(text, "\",local=\"%s\"} %" PRId64 "\n",
+                           id == mu_field_number(ring, "node_id") ? "true" : "false",
+                           mu_field_number(member, "votes"));
+    }
+    add_links(ring, text);
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/preview/load_preview.h"
+
+#include "base/text.h"
+#include "load/level.h"
+#include "show/balance.h"
+#include "show/hazard.h"
+#include "show/loads.h"
+#include "tools/common/client/admission.h"
+#include "tools/common/client/client.h"
+#include "whatif/balance_auto.h"
+#include "whatif/inject.h"
+
+static void
+uses_find(const struct mu_doc *cib, bool ret_is_used[static MU_LOAD_LEVELS_COUNT])
+{
+    const struct mu_doc_element *top = mu_doc_root(cib);
+
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        const char *name = mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute")
+                           : mu_doc_is(one, "rule")     ? mu_doc_get(one, "score-attribute")
+                                                        : NULL;
+        enum mu_load_level_kind kind = mu_load_level_find(name);
+
+        if (kind < MU_LOAD_LEVELS_COUNT) {
+            ret_is_used[kind] = true;
+        }
+    }
+}
+
+static bool
+is_published(const struct mu_status_node *node, const char *name)
+{
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        if (mu_text_equal(node->attributes[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct mu_snapshot *
+attribute_add(const struct mu_snapshot *snapshot, enum mu_load_level_kind kind,
+              const struct mu_loads *loads, struct mu_arena *arena)
+{
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+        const struct mu_load *load = mu_loads_find(loads, node->name);
+        struct mu_load_level level = {0};
+
+        if (load && !is_published(node, mu_load_level_name(kind))) {
+            mu_load_level_take(&level, mu_load_level_figure(load, kind), (struct mu_instant){0}, 0);
+        }
+        if (level.is_set) {
+            snapshot = mu_inject_attribute(arena, snapshot, i, mu_load_level_name(kind),
+                                           mu_text_make(arena, "%d", (int)level.value));
+        }
+    }
+    return snapshot;
+}
+
+const struct mu_snapshot *
+mu_load_preview_complete(const struct mu_snapshot *snapshot, const struct mu_doc *cib,
+                         struct mu_arena *arena)
+{
+    bool is_used[MU_LOAD_LEVELS_COUNT] = {false};
+    struct mu_loads loads = {0};
+    json_t *answer = NULL;
+
+    uses_find(cib, is_used);
+    for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
+        if (is_used[kind] && !answer) {
+            answer = mu_client_try("load");
+            loads = mu_show_loads_read(json_object_get(answer, "nodes"), arena);
+        }
+        if (is_used[kind]) {
+            snapshot = attribute_add(snapshot, kind, &loads, arena);
+        }
+    }
+    json_decref(answer);
+    return snapshot;
+}
+
+/* Returns false if the daemon does not answer. */
+static bool
+input_complete(struct mu_balance_input *input, struct mu_arena *arena)
+{
+    json_t *load = mu_client_try("load");
+    json_t *status = load ? mu_client_try_status() : NULL;
+    json_t *revisions = status ? mu_client_try("revisions") : NULL;
+    const bool is_complete = revisions;
+
+    input->loads = mu_show_loads_read(json_object_get(load, "nodes"), arena);
+    input->facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
+    input->procedure = mu_admission_describe_current(status, arena);
+    input->history = mu_show_balance_history(revisions, arena);
+    json_decref(load);
+    json_decref(status);
+    json_decref(revisions);
+    return is_complete;
+}
+
+const char *
+mu_load_preview_move(struct mu_tool *tool, const struct mu_snapshot *snapshot)
+{
+    const struct mu_balance_policy policy = mu_balance_policy(snapshot->config, snapshot->now_ms);
+    struct mu_balance_input input = {.snapshot = snapshot};
+    const struct mu_balance_move *move;
+
+    if (policy.mode != MU_BALANCE_AUTO || tool->file || tool->is_partial ||
+        !input_complete(&input, &tool->arena) ||
+        !mu_balance_is_due(&policy, &input.loads, &input.history, 0)) {
+        return NULL;
+    }
+    move = mu_balance_step(&tool->arena, &input, 0).move;
+    return move ? mu_text_make(&tool->arena, "load balancing would move %s from %s to %s by %s",
+                               mu_balance_format_members(&tool->arena, move),
+                               move->from.node, move->to.node,
+                               move->is_live ? "live migration" : "stop and start")
+                : NULL;
+}

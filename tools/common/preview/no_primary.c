@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/preview/no_primary.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "explain/annotate.h"
+#include "replica/state.h"
+#include "sched/sched.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/common/preview/forecast.h"
+#include "tools/common/preview/request_preview.h"
+#include "whatif/inject.h"
+
+enum { LOOK_MS = 2000, REASONS_COUNT_MAX = 3 };
+
+static struct mu_forecast
+look(struct mu_tool *tool, const struct mu_snapshot *snapshot)
+{
+    return (struct mu_forecast){
+        .arena = &tool->arena,
+        .snapshot = snapshot,
+        .plan = mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD),
+        .is_promoted = true};
+}
+
+/* Tells whether somebody wants that the instance, or what it is in, is stopped
+ * or not promoted. */
+static bool
+is_meant(const struct mu_plan *plan, uint32_t instance)
+{
+    for (; instance != MU_PLAN_NONE;
+         instance = plan->instances[instance].parent) {
+        const struct mu_plan_instance *one = &plan->instances[instance];
+
+        if (one->is_disabled || one->choice == MU_CHOICE_STOP_ALL) {
+            return true;
+        }
+        for (uint32_t i = one->reason_first; i != MU_PLAN_NONE;
+             i = plan->reasons[i].next) {
+            if (plan->reasons[i].kind == MU_REASON_STOPPED) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Why the other nodes do not take over: "node2: its score for ...". */
+static const char *
+reasons_text(const struct mu_forecast *then, const char *clone, const char *node)
+{
+    const struct mu_status *status = then->snapshot->status;
+    struct mu_text_buffer text;
+    unsigned count = 0;
+
+    mu_text_buffer_init(&text, then->arena);
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const char *other = status->nodes[i].name;
+        const char *why = strcmp(other, node) == 0
+                              ? NULL
+                              : mu_forecast_reason(then, clone, other);
+
+        if (why && count++ < REASONS_COUNT_MAX) {
+            mu_text_buffer_add(&text, "; %s: %s", other, why);
+        }
+    }
+    return text.data ? text.data : "";
+}
+
+static int
+tell(struct mu_tool *tool, const struct mu_forecast *then, const char *clone,
+     const char *node)
+{
+    const char *text = mu_text_make(
+        &tool->arena,
+        "resource \"%s\" is promoted on %s, and no other node can be promoted "
+        "in its place%s",
+        clone, node, reasons_text(then, clone, node));
+
+    if (tool->is_dry_run || !isatty(STDIN_FILENO)) {
+        mu_tool_warn(tool, "%s; run \"muster why %s\"", text, clone);
+        return MU_TOOL_OK;
+    }
+    return mu_tool_ask(tool, mu_text_make(&tool->arena, "%s. Continue", text))
+               ? MU_TOOL_OK
+               : mu_tool_fail(tool,
+                              "cancelled: resource \"%s\" stays promoted "
+                              "on %s",
+                              clone, node);
+}
+
+static bool
+has_promoted(struct mu_tool *tool, const struct mu_snapshot *snapshot)
+{
+    const struct mu_plan *plan =
+        mu_sched_plan(&tool->arena, snapshot, MU_SCHED_STATE);
+
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        if (plan->before[i].role == MU_ROLE_PROMOTED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Compares what would be with what would be without the change. */
+static int
+judge(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
+      const struct mu_snapshot *then_snapshot)
+{
+    const struct mu_config *config = then_snapshot->config;
+    struct mu_forecast then;
+    struct mu_forecast now = {0};
+    int code = MU_TOOL_OK;
+
+    if (!has_promoted(tool, now_snapshot)) {
+        return MU_TOOL_OK;
+    }
+    then = look(tool, then_snapshot);
+    for (uint32_t i = 0; i < then.plan->before_count && !code; i++) {
+        const struct mu_plan_placement *one = &then.plan->before[i];
+        const char *clone;
+        const char *node;
+
+        if (one->role != MU_ROLE_PROMOTED || one->primitive == MU_PLAN_NONE ||
+            one->node == MU_PLAN_NONE) {
+            continue;
+        }
+        clone =
+            config->resources[mu_config_outermost(config, one->primitive)].id;
+        node = then_snapshot->status->nodes[one->node].name;
+        if (mu_forecast_place(&then, clone, true) ||
+            !mu_text_equal_or_null(mu_forecast_place(&then, clone, false),
+                                   node) ||
+            is_meant(then.plan, one->index)) {
+            continue;
+        }
+        now = now.plan ? now : look(tool, now_snapshot);
+        if (mu_forecast_place(&now, clone, true)) {
+            code = tell(tool, &then, clone, node);
+        }
+    }
+    return code;
+}
+
+static bool
+is_told(const struct mu_tool *tool)
+{
+    return !tool->is_peer && !tool->is_forced && !tool->is_yes && !tool->file;
+}
+
+/* Tells whether a plan for 'doc' could know the promoted role at all. */
+static bool
+has_promotable(const struct mu_doc *doc)
+{
+    const struct mu_doc_element *one = mu_doc_root(doc);
+
+    for (; one; one = mu_doc_walk(one, mu_doc_root(doc))) {
+        if (mu_doc_is(one, "master") ||
+            mu_text_equal_or_null(mu_doc_get(one, "name"), "promotable")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int
+mu_no_primary_before_config(struct mu_tool *tool, const struct mu_doc *doc)
+{
+    const struct mu_config *config;
+    const struct mu_snapshot *now;
+    struct mu_snapshot *then;
+    struct mu_state *state;
+    uint32_t coordinator;
+
+    if (!is_told(tool) || tool->draft || !has_promotable(doc)) {
+        return MU_TOOL_OK;
+    }
+    now = mu_snapshot_try(tool, LOOK_MS, &state, &coordinator);
+    if (!now ||
+        mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL)) {
+        return MU_TOOL_OK;
+    }
+    then = mu_arena_copy(&tool->arena, now, sizeof(*now));
+    then->config = config;
+    return judge(tool, now, then);
+}
+
+int
+mu_no_primary_before_wish(struct mu_tool *tool, const json_t *request)
+{
+    const struct mu_snapshot *now;
+    const struct mu_snapshot *then;
+    const char *refusal;
+    struct mu_state *state;
+    uint32_t coordinator;
+
+    if (!is_told(tool)) {
+        return MU_TOOL_OK;
+    }
+    now = mu_snapshot_try(tool, LOOK_MS, &state, &coordinator);
+    if (!now || mu_request_preview_try(tool, request, state, &refusal)) {
+        return MU_TOOL_OK;
+    }
+    then = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(),
+                                  &tool->arena);
+    return judge(tool, now, then);
+}
+
+int
+mu_no_primary_before_leaving(struct mu_tool *tool)
+{
+    const struct mu_snapshot *now = NULL;
+    struct mu_state *state;
+    json_t *nodes = NULL;
+    const char *local;
+    uint32_t coordinator;
+    int code = MU_TOOL_OK;
+
+    if (is_told(tool)) {
+        now = mu_snapshot_try(tool, LOOK_MS, &state, &coordinator);
+    }
+    if (!now ||
+        mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &nodes)) {
+        return MU_TOOL_OK;
+    }
+    local = mu_field_text(nodes, "local");
+    for (uint32_t i = 0; i < now->status->nodes_count && !code; i++) {
+        if (mu_text_equal_or_null(now->status->nodes[i].name, local)) {
+            /* Its services go where they would with standby. */
+            code =
+                judge(tool, now, mu_inject_node_standby(&tool->arena, now, i));
+        }
+    }
+    json_decref(nodes);
+    return code;
+}

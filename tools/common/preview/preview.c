@@ -1,0 +1,954 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/preview/preview.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/index.h"
+#include "base/vec.h"
+#include "crm/crm.h"
+#include "doc/doc_stream.h"
+#include "explain/annotate.h"
+#include "explain/why.h"
+#include "model/names.h"
+#include "model/override.h"
+#include "tools/common/config/read_cib.h"
+#include "sched/sched.h"
+#include "show/show.h"
+#include "tools/common/cli/line_fold.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/cli/scrub.h"
+#include "tools/common/cli/table.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/common/preview/audit_run.h"
+#include "tools/common/preview/lease_preview.h"
+#include "tools/common/preview/load_preview.h"
+#include "tools/common/preview/pending_preview.h"
+#include "whatif/downtime.h"
+#include "whatif/inject.h"
+#include "whatif/oscillation.h"
+
+enum { HEAD_SIZE = 256 };
+
+/* One object of a printed configuration. */
+struct paragraph {
+    const char *text;
+    size_t size;
+    char head[HEAD_SIZE]; /* Keyword and id. */
+};
+
+struct paragraphs {
+    MU_VEC(struct paragraph) items;
+    struct mu_index heads; /* Position of the first with a head. */
+};
+
+/* An object that is not the same in both; null where it is not there. */
+struct difference {
+    const struct paragraph *old;
+    const struct paragraph *new;
+};
+
+/* What of two configurations is not the same. */
+struct change {
+    struct paragraphs old; /* Perhaps a little more. */
+    struct paragraphs new;
+    MU_VEC(struct difference) differences;
+};
+
+static enum mu_doc_stream_choice
+keep_configuration(void *context, const struct mu_doc_stream_tag *tag)
+{
+    (void)context;
+    if (strcmp(tag->name, "cib") == 0) {
+        return MU_DOC_STREAM_KEEP_ENTER;
+    }
+    return strcmp(tag->name, "status") == 0 ? MU_DOC_STREAM_SKIP
+                                            : MU_DOC_STREAM_KEEP;
+}
+
+static int
+read_configuration(struct mu_tool *tool, struct mu_span xml,
+                   struct mu_doc **ret_doc)
+{
+    const struct mu_doc_stream stream = {.start = keep_configuration,
+                                         .keeps_comments = true};
+    struct mu_errbuf err = {0};
+
+    return mu_doc_stream_read(xml, &stream, ret_doc, &err)
+               ? mu_tool_fail_errbuf(tool, "configuration", &err)
+               : MU_TOOL_OK;
+}
+
+/* Null where there is none. */
+static const struct mu_doc_element *
+section_of(const struct mu_doc *doc, const char *name)
+{
+    const struct mu_doc_element *configuration = mu_doc_root(doc);
+
+    if (mu_doc_is(configuration, "cib")) {
+        configuration = mu_doc_first_named(configuration, "configuration");
+    }
+    return configuration ? mu_doc_first_named(configuration, name) : NULL;
+}
+
+static bool
+has_reference(const struct mu_doc_element *top)
+{
+    for (const struct mu_doc_element *one = top; one;
+         one = mu_doc_walk(one, top)) {
+        if (mu_doc_get(one, "id-ref")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Removes what is the same in a section of both. What refers to parts of
+ * others stays: these are printed differently when something does. */
+static void
+forget_equal(struct mu_tool *tool, struct mu_doc *old, struct mu_doc *new,
+             const char *section)
+{
+    const struct mu_doc_element *from = section_of(old, section);
+    const struct mu_doc_element *to = section_of(new, section);
+    MU_VEC(const struct mu_doc_element *) ones = {0};
+    const struct mu_doc_element *next;
+    struct mu_index ids;
+
+    if (!from || !to) {
+        return;
+    }
+    mu_index_init(&ids, &tool->arena);
+    for (next = mu_doc_first(to); next; next = mu_doc_next(next)) {
+        if (mu_doc_get(next, "id") &&
+            mu_index_add(&ids, mu_doc_get(next, "id"), (uint32_t)ones.count)) {
+            *mu_vec_add(&tool->arena, &ones) = next;
+        }
+    }
+    next = mu_doc_first(from);
+    while (next) {
+        const struct mu_doc_element *one = next;
+        uint32_t at = mu_index_find(&ids, mu_doc_get(one, "id"));
+
+        next = mu_doc_next(one);
+        if (at != MU_INDEX_NONE && !has_reference(one) &&
+            mu_digest_is_equal(mu_doc_digest(one),
+                               mu_doc_digest(ones.items[at]))) {
+            mu_doc_remove(mu_doc_edit(old, one));
+            mu_doc_remove(mu_doc_edit(new, ones.items[at]));
+        }
+    }
+}
+
+/* Names the object whose statement starts with 'line', of 'size' bytes. */
+static void
+head_set(struct paragraph *paragraph, const char *line, size_t size)
+{
+    static const char id_start[] = " id=\"";
+    const char *id = strncmp(line, "xml <", strlen("xml <")) == 0
+                         ? strstr(line, id_start)
+                         : NULL;
+    size_t length = strcspn(line, " \n");
+
+    if (id && id < line + size) {
+        const char *tag = line + strlen("xml <");
+
+        id += strlen(id_start);
+        mu_text_format(paragraph->head, HEAD_SIZE, "%.*s %.*s",
+                       (int)strcspn(tag, " "), tag, (int)strcspn(id, "\""), id);
+        return;
+    }
+    if (length < size) {
+        length += 1 + strcspn(line + length + 1, " \n");
+    }
+    mu_text_format(paragraph->head, HEAD_SIZE, "%.*s", (int)length, line);
+}
+
+/* An object is its comments, its statement and the continuation lines. */
+static void
+split(struct mu_tool *tool, const char *text, struct paragraphs *paragraphs)
+{
+    struct paragraph *current = NULL;
+    bool is_continued = false;
+
+    while (*text) {
+        size_t size = strcspn(text, "\n");
+        size_t whole = size + (text[size] ? 1 : 0);
+
+        if (!current || (*current->head && !is_continued && *text != '\t' &&
+                         *text != ' ')) {
+            current = mu_vec_add(&tool->arena, &paragraphs->items);
+            *current = (struct paragraph){.text = text};
+        }
+        if (!*current->head && *text != '#') {
+            head_set(current, text, size);
+        }
+        is_continued = *text != '#' && size > 0 && text[size - 1] == '\\';
+        current->size += whole;
+        text += whole;
+    }
+    mu_index_init(&paragraphs->heads, &tool->arena);
+    for (size_t i = 0; i < paragraphs->items.count; i++) {
+        (void)mu_index_add(&paragraphs->heads, paragraphs->items.items[i].head,
+                           (uint32_t)i);
+    }
+}
+
+static int
+print_objects(struct mu_tool *tool, const struct mu_doc *doc,
+              struct paragraphs *ret_paragraphs)
+{
+    struct mu_crm_print_options options = {.detail = MU_CRM_FULL};
+    struct mu_crm_selection everything = {0};
+    struct mu_report report;
+    struct mu_text_buffer text;
+
+    mu_report_init(&report, &tool->arena);
+    mu_text_buffer_init(&text, &tool->arena);
+    if (mu_crm_print(doc, &everything, &options, &report, &text)) {
+        return mu_tool_fail(tool, "cannot show the configuration: %s",
+                            report.count ? report.items[0].message : "unknown");
+    }
+    split(tool, text.data ? text.data : "", ret_paragraphs);
+    return MU_TOOL_OK;
+}
+
+static const struct paragraph *
+find(const struct paragraphs *paragraphs, const char *head)
+{
+    uint32_t at = mu_index_find(&paragraphs->heads, head);
+
+    return at == MU_INDEX_NONE ? NULL : &paragraphs->items.items[at];
+}
+
+static void
+compare(struct mu_tool *tool, struct change *change)
+{
+    for (size_t i = 0; i < change->old.items.count; i++) {
+        const struct paragraph *one = &change->old.items.items[i];
+        const struct paragraph *other = find(&change->new, one->head);
+
+        if (!other || other->size != one->size ||
+            memcmp(other->text, one->text, one->size) != 0) {
+            *mu_vec_add(&tool->arena, &change->differences) =
+                (struct difference){one, other};
+        }
+    }
+    for (size_t i = 0; i < change->new.items.count; i++) {
+        const struct paragraph *one = &change->new.items.items[i];
+
+        if (!find(&change->old, one->head)) {
+            *mu_vec_add(&tool->arena, &change->differences) =
+                (struct difference){NULL, one};
+        }
+    }
+}
+
+/* Prints what differs between two <cib>s: most changes leave nearly all objects
+ * as they are. */
+static int
+print_changed(struct mu_tool *tool, struct mu_span before, struct mu_span after,
+              struct change *ret_change)
+{
+    struct mu_doc *old = NULL;
+    struct mu_doc *new = NULL;
+    int code = read_configuration(tool, before, &old);
+
+    if (!code) {
+        code = read_configuration(tool, after, &new);
+    }
+    if (!code) {
+        static const char *const sections[] = {"nodes", "resources",
+                                               "constraints"};
+
+        for (unsigned i = 0; i < sizeof(sections) / sizeof(*sections); i++) {
+            forget_equal(tool, old, new, sections[i]);
+        }
+        code = print_objects(tool, old, &ret_change->old);
+    }
+    if (!code) {
+        code = print_objects(tool, new, &ret_change->new);
+    }
+    if (!code) {
+        compare(tool, ret_change);
+    }
+    mu_doc_free(old);
+    mu_doc_free(new);
+    return code;
+}
+
+/* Compares lines without the backslash that joins them. */
+static bool
+has_line(const struct paragraph *paragraph, const char *line, size_t size)
+{
+    const char *at = paragraph->text;
+    const char *end = paragraph->text + paragraph->size;
+
+    while (at < end) {
+        size_t whole = strcspn(at, "\n");
+        size_t its = whole;
+
+        while (its > 0 && (at[its - 1] == '\\' || at[its - 1] == ' ')) {
+            its--;
+        }
+        if (its == size && memcmp(at, line, size) == 0) {
+            return true;
+        }
+        at += whole + 1;
+    }
+    return false;
+}
+
+/* Tells whether 'other' has a line that looks like 'shown' once its secrets are removed. */
+static bool
+has_scrubbed_line(struct mu_arena *arena, const struct paragraph *other, const char *shown)
+{
+    struct mu_scrub scrub = {.arena = arena};
+    struct mu_text_buffer text;
+
+    if (!other || !strstr(shown, MU_NAMES_HIDDEN)) {
+        return false;
+    }
+    mu_text_buffer_init(&text, arena);
+    mu_scrub_text(&scrub, "", other->text, other->size, &text);
+    return text.data &&
+           has_line(&(struct paragraph){.text = text.data, .size = strlen(text.data)}, shown,
+                    strlen(shown));
+}
+
+/* Writes the lines of 'from' that 'other' does not have; its head always. What
+ * changes is shown to colleagues: of a secret only that it does. */
+static void
+write_lines(const struct mu_tool *tool, const struct paragraph *from,
+            const struct paragraph *other, char sign,
+            struct mu_text_buffer *text)
+{
+    const char *at = from->text;
+    const char *end = from->text + from->size;
+    struct mu_scrub scrub = {.arena = text->arena};
+    bool is_first = true;
+
+    while (at < end) {
+        size_t whole = strcspn(at, "\n");
+        size_t size = whole;
+        bool is_common;
+
+        while (size > 0 && (at[size - 1] == '\\' || at[size - 1] == ' ')) {
+            size--;
+        }
+        is_common = other && has_line(other, at, size);
+        if (!is_common || (is_first && *at != '#' && sign == '-')) {
+            struct mu_text_buffer line;
+
+            mu_text_buffer_init(&line, text->arena);
+            mu_text_buffer_add(&line, "%c ", is_common ? ' ' : sign);
+            mu_scrub_text(&scrub, "", at, size, &line);
+            if (!is_common && sign == '+' &&
+                has_scrubbed_line(text->arena, other, line.data + strlen("+ "))) {
+                mu_text_buffer_add(&line, "  # a hidden value differs");
+            }
+            mu_table_paint(tool->is_color,
+                           is_common     ? MU_TABLE_PLAIN
+                           : sign == '-' ? MU_TABLE_RED
+                                         : MU_TABLE_GREEN,
+                           line.data, text);
+            mu_text_buffer_append(text, "\n", 1);
+        }
+        is_first = is_first && *at == '#';
+        at += whole + 1;
+    }
+}
+
+int
+mu_preview_diff(struct mu_tool *tool, struct mu_span before,
+                struct mu_span after, struct mu_text_buffer *text)
+{
+    struct change change = {0};
+    int code = print_changed(tool, before, after, &change);
+
+    for (size_t i = 0; i < change.differences.count; i++) {
+        const struct difference *one = &change.differences.items[i];
+
+        if (one->old) {
+            write_lines(tool, one->old, one->new, '-', text);
+        }
+        if (one->new) {
+            write_lines(tool, one->new, one->old, '+', text);
+        }
+    }
+    return code;
+}
+
+static json_t *
+object_json(const struct difference *one)
+{
+    const struct paragraph *before = one->old;
+    const struct paragraph *after = one->new;
+
+    return json_pack(
+        "{s:s, s:s, s:o, s:o}", "object", before ? before->head : after->head,
+        "change", !before ? "added" : !after ? "deleted" : "changed", "before",
+        before ? json_stringn(before->text, before->size) : json_null(),
+        "after", after ? json_stringn(after->text, after->size) : json_null());
+}
+
+int
+mu_preview_diff_json(struct mu_tool *tool, struct mu_span before,
+                     struct mu_span after, json_t **ret_json)
+{
+    struct change change = {0};
+    int code = print_changed(tool, before, after, &change);
+
+    if (code) {
+        return code;
+    }
+    *ret_json = json_array();
+    for (size_t i = 0; i < change.differences.count; i++) {
+        (void)json_array_append_new(*ret_json,
+                                    object_json(&change.differences.items[i]));
+    }
+    return MU_TOOL_OK;
+}
+
+static void
+write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
+{
+    const struct mu_snapshot *snapshot = waits->why->snapshot;
+    const struct mu_action *action = &waits->why->plan->actions[index];
+    const char *until = mu_why_spared(waits, index);
+    const char *cause = action->cause;
+    struct mu_table_row *row = mu_table_add(table);
+    const char *node = action->node == MU_PLAN_NONE
+                           ? NULL
+                           : snapshot->status->nodes[action->node].name;
+
+    row->indent = 2;
+    row->cells[0].text = action->task == MU_TASK_FENCE_ON ? "unfence"
+                         : action->kind == MU_ACTION_FENCE
+                             ? mu_text_make(table->arena, "fence (%s)",
+                                            mu_plan_task_name(action->task))
+                             : mu_plan_word(action->task, action->op.name);
+    row->cells[0].color =
+        action->kind == MU_ACTION_FENCE || action->task == MU_TASK_STOP
+            ? MU_TABLE_YELLOW
+            : MU_TABLE_PLAIN;
+    row->cells[1].text =
+        mu_text_make(table->arena, "%s%s%s%s",
+                     action->instance   ? action->instance
+                     : action->op.resource ? action->op.resource
+                                        : "",
+                     action->op.resource && node ? " on " : "", node ? node : "",
+                     action->in_flight ? " (running)" : "");
+    row->cells[2].text = mu_why_first_line(table->arena, &cause);
+    while (cause) {
+        mu_table_add(table)->cells[2].text = mu_why_step(table->arena, &cause);
+    }
+    if (until) {
+        mu_table_add(table)->cells[2].text = mu_text_make(table->arena, "after %s", until);
+    }
+}
+
+static void
+write_downtimes(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                struct mu_text_buffer *text)
+{
+    const struct mu_downtimes *downtimes =
+        mu_downtime_make(text->arena, snapshot, plan);
+
+    for (uint32_t i = 0; i < downtimes->count; i++) {
+        mu_text_buffer_add(text, "%s  %s\n",
+                           i == 0 ? "impact on resources:\n" : "",
+                           mu_downtime_text(text->arena, snapshot, plan,
+                                            &downtimes->items[i]));
+    }
+}
+
+/* The heading begins with 'when'. */
+static void
+write_actions(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
+              const struct mu_plan *plan, const char *when, struct mu_text_buffer *text)
+{
+    struct mu_table table = {.arena = text->arena,
+                             .columns_count = 3,
+                             .dispensable = 3,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
+    const struct mu_why why = {text->arena, snapshot, plan};
+    struct mu_why_waits waits = mu_why_waits_look(&why);
+    bool *is_done = mu_arena_new(text->arena, bool, plan->actions_count + 1);
+    uint32_t left = plan->actions_count;
+    bool is_moving = true;
+
+    /* Repeated passes: an action is listed after all that it waits for. The
+     * plan has no cycle, so each pass lists at least one. */
+    while (left > 0 && is_moving) {
+        is_moving = false;
+        for (uint32_t i = 0; i < plan->actions_count; i++) {
+            const struct mu_action *one = &plan->actions[i];
+            bool is_ready = !is_done[i];
+
+            for (uint32_t j = 0; j < one->after_count && is_ready; j++) {
+                is_ready = is_done[one->after[j]];
+            }
+            if (!is_ready) {
+                continue;
+            }
+            is_done[i] = true;
+            is_moving = true;
+            left--;
+            if (mu_preview_is_of_interest(tool, one)) {
+                write_action(&waits, i, &table);
+            }
+        }
+    }
+    mu_text_buffer_add(text, "%s%s\n", when,
+                       table.rows.count > 0 ? "the cluster would then:"
+                                            : "the cluster would do nothing");
+    mu_table_write(&table, text);
+}
+
+static bool
+stays_stopped(const struct mu_plan_placement *one)
+{
+    return one->role <= MU_ROLE_STOPPED && one->reason && !one->is_removed;
+}
+
+/* What stays stopped, and the warnings. */
+static void
+write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+              struct mu_text_buffer *text)
+{
+    const char *restless = mu_oscillation_predict(text->arena, snapshot, plan);
+
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        const struct mu_plan_placement *one = &plan->after[i];
+
+        if (stays_stopped(one)) {
+            const char *reason = one->reason;
+
+            mu_text_buffer_add(text, "%s stays stopped: %s\n",
+                               one->instance ? one->instance : one->resource,
+                               mu_why_first_line(text->arena, &reason));
+            while (reason) {
+                mu_text_buffer_add(text, "  %s\n", mu_why_step(text->arena, &reason));
+            }
+        }
+    }
+    for (uint32_t i = 0; i < plan->warnings_count; i++) {
+        mu_text_buffer_add(text, "warning: %s\n", plan->warnings[i]);
+    }
+    if (restless) {
+        mu_text_buffer_add(text, "warning: %s\n", restless);
+    }
+}
+
+static void
+add_folded(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
+           const struct mu_text_buffer *plan, struct mu_text_buffer *text)
+{
+    mu_text_buffer_add(text, "%s",
+                       mu_line_fold_is_wanted(tool, snapshot->status)
+                           ? mu_line_fold(text->arena, plan->data)
+                           : plan->data);
+}
+
+void
+mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
+                const struct mu_plan *plan, struct mu_text_buffer *text)
+{
+    struct mu_text_buffer own;
+
+    mu_text_buffer_init(&own, text->arena);
+    write_actions(tool, snapshot, plan, "", &own);
+    write_downtimes(snapshot, plan, &own);
+    write_outcome(snapshot, plan, &own);
+    add_folded(tool, snapshot, &own, text);
+}
+
+/* Tells whether the plan connects a remote node. A retry is not expected to succeed. */
+static bool
+is_connecting(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              const struct mu_plan *plan)
+{
+    const struct mu_config *config = snapshot->config;
+    bool *is_started = mu_arena_new(arena, bool, config->resources_count + 1);
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *one = &plan->actions[i];
+
+        if (one->kind == MU_ACTION_RESOURCE && one->task == MU_TASK_START &&
+            one->primitive != MU_PLAN_NONE) {
+            is_started[one->primitive] = true;
+        }
+    }
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+        const struct mu_config_node *entry =
+            node->config_node == MU_CONFIG_NONE ? NULL : &config->nodes[node->config_node];
+
+        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+            entry->connection != MU_CONFIG_NONE && is_started[entry->connection] &&
+            node->remote_state != MU_REMOTE_STATE_ONLINE && !node->avoid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Tells whether the plan clears a failure. Only the next plan can start what it has blocked. */
+static bool
+is_clearing(const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (plan->actions[i].task == MU_TASK_CLEAR_FAILCOUNT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+has_news(const struct mu_tool *tool, const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (mu_preview_is_of_interest(tool, &plan->actions[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *
+node_name(const struct mu_snapshot *snapshot, uint32_t node)
+{
+    return node == MU_PLAN_NONE ? NULL : snapshot->status->nodes[node].name;
+}
+
+static json_t *
+downtime_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              const struct mu_plan *plan, const struct mu_downtime *one)
+{
+    static const char *const kinds[] = {
+        [MU_DOWNTIME_BEGINS] = "begins",
+        [MU_DOWNTIME_PAUSES] = "pauses",
+        [MU_DOWNTIME_ENDS] = "ends",
+        [MU_DOWNTIME_MIGRATES] = "migrates",
+    };
+
+    return json_pack(
+        "{s:s, s:b, s:s, s:s?, s:s?, s:I, s:o, s:b, s:s}", "service", one->service, "promotion",
+        one->is_promotion, "kind", kinds[one->kind], "from", node_name(snapshot, one->from), "to",
+        node_name(snapshot, one->to), "begin_ms", (json_int_t)one->begin_ms, "end_ms",
+        one->end_ms == INT64_MAX ? json_null() : json_integer((json_int_t)one->end_ms), "measured",
+        one->unmeasured == MU_PLAN_NONE, "text", mu_downtime_text(arena, snapshot, plan, one));
+}
+
+static json_t *
+downtimes_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+               const struct mu_plan *plan)
+{
+    const struct mu_downtimes *downtimes = mu_downtime_make(arena, snapshot, plan);
+    json_t *services = json_array();
+
+    for (uint32_t i = 0; i < downtimes->count; i++) {
+        (void)json_array_append_new(services,
+                                    downtime_json(arena, snapshot, plan, &downtimes->items[i]));
+    }
+    return services;
+}
+
+/* Returns the index of the item that brings back what 'down' ends, or the count. */
+static uint32_t
+find_return(const struct mu_downtimes *later, const struct mu_downtime *down)
+{
+    uint32_t i = down->kind == MU_DOWNTIME_ENDS ? 0 : later->count;
+
+    while (i < later->count && (later->items[i].kind != MU_DOWNTIME_BEGINS ||
+                                later->items[i].is_promotion != down->is_promotion ||
+                                strcmp(later->items[i].service, down->service) != 0)) {
+        i++;
+    }
+    return i;
+}
+
+/* Returns the effect of two plans, of which the second starts when the first is complete. */
+static json_t *
+downtimes_join_json(struct mu_arena *arena, const struct mu_snapshot *const snapshots[2],
+                    const struct mu_plan *const plans[2])
+{
+    const struct mu_downtimes *first = mu_downtime_make(arena, snapshots[0], plans[0]);
+    const struct mu_downtimes *second = mu_downtime_make(arena, snapshots[1], plans[1]);
+    bool *is_joined = mu_arena_new(arena, bool, second->count + 1);
+    json_t *services = json_array();
+
+    for (uint32_t i = 0; i < first->count; i++) {
+        struct mu_downtime one = first->items[i];
+        uint32_t at = find_return(second, &one);
+        bool is_second = at < second->count && second->items[at].unmeasured != MU_PLAN_NONE;
+
+        if (at < second->count) {
+            is_joined[at] = true;
+            one.kind = MU_DOWNTIME_PAUSES;
+            one.to = second->items[at].to;
+            one.end_ms = first->whole_ms + second->items[at].end_ms;
+            one.unmeasured = is_second ? second->items[at].unmeasured : first->unmeasured;
+        }
+        (void)json_array_append_new(services,
+                                    downtime_json(arena, snapshots[0], plans[is_second], &one));
+    }
+    for (uint32_t i = 0; i < second->count; i++) {
+        if (!is_joined[i]) {
+            (void)json_array_append_new(
+                services, downtime_json(arena, snapshots[1], plans[1], &second->items[i]));
+        }
+    }
+    return services;
+}
+
+/* Tells whether the plan keeps a former primary stopped, which the next plan starts. */
+static bool
+is_switching(const struct mu_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->reasons_count; i++) {
+        if (plan->reasons[i].kind == MU_REASON_LOCATION &&
+            strcmp(plan->reasons[i].source, MU_OVERRIDE_STOP_FIRST) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds 'plan', and the plan that follows when the cluster reverts the change, has cleared
+ * failures, has switched over or has connected remote nodes, to 'answer' or else to 'text'. */
+static void
+add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
+          const struct mu_plan *plan, json_t *answer, struct mu_text_buffer *text)
+{
+    struct mu_arena *arena = &edit->tool->arena;
+    struct mu_snapshot *later = NULL;
+    const struct mu_plan *next = NULL;
+    const char *move = edit->reverts_to ? NULL : mu_load_preview_move(edit->tool, snapshot);
+    struct mu_text_buffer own;
+
+    mu_text_buffer_init(&own, arena);
+    if (edit->reverts_to ||
+        (!move && (is_clearing(plan) || is_switching(plan) || is_connecting(arena, snapshot, plan)))) {
+        later = mu_inject_plan(arena, snapshot, plan);
+        later->config = edit->reverts_to ? edit->reverts_to : later->config;
+        next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
+        next = edit->reverts_to || has_news(edit->tool, next) ? next : NULL;
+    }
+    if (answer) {
+        (void)json_object_set_new(answer, "plan", mu_preview_plan_json(arena, snapshot, plan));
+        if (move) {
+            (void)json_object_set_new(answer, "balance", json_string(move));
+        }
+        if (next) {
+            (void)json_object_set_new(answer, "next_plan",
+                                      mu_preview_plan_json(arena, later, next));
+            (void)json_object_set_new(
+                answer, "services",
+                downtimes_join_json(arena, (const struct mu_snapshot *[]){snapshot, later},
+                                    (const struct mu_plan *[]){plan, next}));
+            (void)json_object_set_new(answer, "reverts", json_boolean(edit->reverts_to));
+        }
+    } else if (next) {
+        write_actions(edit->tool, snapshot, plan, "", &own);
+        if (!edit->reverts_to && !is_switching(plan)) {
+            write_downtimes(snapshot, plan, &own);
+        }
+        write_actions(edit->tool, later, next,
+                      edit->reverts_to    ? "after that, the change is reverted, and "
+                      : is_clearing(plan) ? "with the failures cleared, "
+                      : is_switching(plan) ? "after that, "
+                                          : "with the remote nodes connected, ",
+                      &own);
+        if (is_switching(next)) {
+            later = mu_inject_plan(arena, later, next);
+            next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
+            write_actions(edit->tool, later, next, "finally, ", &own);
+        }
+        write_outcome(later, next, &own);
+        add_folded(edit->tool, snapshot, &own, text);
+    } else if (move) {
+        mu_text_buffer_add(text, "%s\n", move);
+        write_actions(edit->tool, snapshot, plan, "apart from that, ", &own);
+        write_outcome(snapshot, plan, &own);
+        add_folded(edit->tool, snapshot, &own, text);
+    } else {
+        mu_preview_plan(edit->tool, snapshot, plan, text);
+    }
+}
+
+/* Tells whether the plan stops resources, and every node that is online is in standby. */
+static bool
+is_emptying(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+{
+    bool has_standby = false;
+    bool has_stop = false;
+
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_plan_node *node = &plan->nodes_after[i];
+
+        if (node->is_online && !node->is_standby) {
+            return false;
+        }
+        has_standby |= node->is_online;
+    }
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        has_stop |= plan->actions[i].task == MU_TASK_STOP;
+    }
+    return has_standby && has_stop;
+}
+
+static void
+add_self_fencing(const char *consequence, json_t *answer, struct mu_text_buffer *text)
+{
+    if (consequence && answer) {
+        (void)json_object_set_new(answer, "self_fencing", json_string(consequence));
+    } else if (consequence) {
+        mu_text_buffer_add(text, "self-fencing: %s\n", consequence);
+    }
+}
+
+static void
+add_pending(struct mu_pending_preview change, struct mu_span before, json_t *answer,
+            struct mu_text_buffer *text)
+{
+    struct mu_snapshot *without;
+
+    if (mu_pending_preview_is_needed(change.plan) &&
+        !mu_read_cib(text->arena, before, change.after->now_ms, MU_CONFIG_LENIENT, &without,
+                     NULL)) {
+        change.before = without;
+        mu_pending_preview_add(&change, answer, text);
+    }
+}
+
+int
+mu_preview_show(const struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_span before = mu_cib_edit_before(edit);
+    struct mu_text_buffer text;
+    struct mu_snapshot *snapshot = NULL;
+    const struct mu_plan *plan;
+    json_t *answer = NULL;
+    const char *alarm;
+    int code;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    code = mu_preview_diff(tool, before, mu_cib_edit_after(edit), &text);
+    if (!code && edit->has_status && !tool->is_status_hidden) {
+        code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
+    }
+    if (code) {
+        return code;
+    }
+    if (tool->is_json) {
+        answer = json_pack("{s:s, s:s*, s:o*}", "difference", text.data ? text.data : "",
+                           "revision", edit->base, "partial",
+                           tool->is_partial ? json_true() : NULL);
+    } else if (!text.data) {
+        mu_text_buffer_add(&text, "the configuration would not change\n");
+    }
+    if (edit->has_status && tool->is_status_hidden) {
+        mu_text_buffer_add(&text, MU_PREVIEW_UNKNOWN "\n");
+        if (answer) {
+            (void)json_object_set_new(answer, "plan", json_null());
+            (void)json_object_set_new(answer, "alarm", json_null());
+            (void)json_object_set_new(answer, "status_hidden", json_true());
+        }
+    } else if (edit->has_status) {
+        const char *difference = text.data ? mu_arena_strdup(&tool->arena, text.data) : NULL;
+
+        mu_cib_edit_warn_partial(tool);
+        plan = mu_snapshot_plan_change(tool, snapshot, before);
+        alarm = mu_audit_run_alarm(tool, before, snapshot);
+        if (is_emptying(snapshot, plan)) {
+            mu_tool_warn(tool, "no node would be left to run resources, because all are in "
+                               "standby or offline; bring another node online first");
+        }
+        add_plans(edit, snapshot, plan, answer, &text);
+        add_pending(
+            (struct mu_pending_preview){.after = snapshot, .plan = plan, .difference = difference},
+            before, answer, &text);
+        add_self_fencing(mu_lease_preview_change(tool, before, snapshot), answer, &text);
+        if (answer) {
+            (void)json_object_set_new(answer, "alarm",
+                                      alarm ? json_string(alarm)
+                                            : json_null());
+        } else if (alarm) {
+            mu_table_paint(tool->is_color, MU_TABLE_RED, alarm, &text);
+            mu_text_buffer_add(&text, "\n");
+        }
+    }
+    if (answer) {
+        mu_tool_print_json(answer);
+        json_decref(answer);
+    } else {
+        mu_output_print(text.data);
+    }
+    return MU_TOOL_OK;
+}
+
+static bool
+is_routine(const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_PSEUDO || action->task == MU_TASK_MONITOR ||
+           action->task == MU_TASK_NOTIFY || action->task == MU_TASK_CANCEL ||
+           action->task == MU_TASK_DELETE;
+}
+
+static json_t *
+stopped_json(const struct mu_plan *plan)
+{
+    json_t *stopped = json_array();
+
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        const struct mu_plan_placement *one = &plan->after[i];
+
+        if (stays_stopped(one)) {
+            (void)json_array_append_new(
+                stopped, json_pack("{s:s, s:s}", "resource",
+                                   one->instance ? one->instance : one->resource, "reason",
+                                   one->reason));
+        }
+    }
+    return stopped;
+}
+
+json_t *
+mu_preview_plan_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                     const struct mu_plan *plan)
+{
+    json_t *actions = mu_show_actions(snapshot, plan, arena);
+    const char *restless = mu_oscillation_predict(arena, snapshot, plan);
+    json_t *warnings = json_array();
+    json_t *one;
+    size_t at;
+
+    json_array_foreach(actions, at, one)
+    {
+        /* These are for those who watch a plan. */
+        (void)json_object_del(one, "kind");
+        (void)json_object_del(one, "in_flight");
+        (void)json_object_set_new(one, "routine", json_boolean(is_routine(&plan->actions[at])));
+    }
+    for (uint32_t i = 0; i < plan->warnings_count; i++) {
+        (void)json_array_append_new(warnings, json_string(plan->warnings[i]));
+    }
+    if (restless) {
+        (void)json_array_append_new(warnings, json_string(restless));
+    }
+    return json_pack("{s:o, s:o, s:o, s:o}", "actions", actions, "services",
+                     downtimes_json(arena, snapshot, plan), "warnings",
+                     warnings, "stopped", stopped_json(plan));
+}
+
+bool
+mu_preview_is_of_interest(const struct mu_tool *tool,
+                          const struct mu_action *action)
+{
+    return action->kind != MU_ACTION_PSEUDO && (tool->is_full || !is_routine(action));
+}

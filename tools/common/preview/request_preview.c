@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/preview/request_preview.h"
+
+#include <string.h>
+
+#include "api/request.h"
+#include "base/text.h"
+#include "explain/annotate.h"
+#include "model/failcount.h"
+#include "replica/state_dump.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/common/preview/pending_preview.h"
+#include "tools/common/preview/preview.h"
+
+#define ASSUMPTION "probes confirm the last known state"
+
+/* Both are sorted by name. */
+static void
+tell_attributes(const struct mu_status_node *before,
+                const struct mu_status_node *after, struct mu_text_buffer *text)
+{
+    uint32_t old = 0;
+    uint32_t new = 0;
+    bool has_forgotten = false;
+
+    while (old < before->attributes_count || new < after->attributes_count) {
+        const struct mu_pair *was = &before->attributes[old];
+        const struct mu_pair *is = &after->attributes[new];
+        struct mu_failcount_key key;
+        int order = old == before->attributes_count  ? 1
+                    : new == after->attributes_count ? -1
+                                                     : strcmp(was->name, is->name);
+
+        if (order < 0 && mu_failcount_read(was->name, &key)) {
+            has_forgotten = true;
+        } else if (order < 0) {
+            mu_text_buffer_add(text, "- node %s: %s\n", after->name, was->name);
+        } else if (order > 0 || strcmp(was->value, is->value) != 0) {
+            mu_text_buffer_add(text, "+ node %s: %s=%s\n", after->name,
+                               is->name, is->value);
+        }
+        old += order <= 0;
+        new += order >= 0;
+    }
+    if (has_forgotten) {
+        mu_text_buffer_add(text, "- fail counts on %s\n", after->name);
+    }
+}
+
+/* By call id; 0: none is known. */
+static int32_t
+newest_failure(const struct mu_status_resource *resource)
+{
+    int32_t newest = 0;
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (resource->ops[i].is_failure && resource->ops[i].call_id > newest) {
+            newest = resource->ops[i].call_id;
+        }
+    }
+    return newest;
+}
+
+/* Both are sorted by id. */
+static void
+tell_histories(const struct mu_status_node *before,
+               const struct mu_status_node *after, struct mu_text_buffer *text)
+{
+    uint32_t at = 0;
+
+    for (uint32_t i = 0; i < before->resources_count; i++) {
+        const struct mu_status_resource *was = &before->resources[i];
+        int32_t change;
+
+        if (at == after->resources_count ||
+            strcmp(after->resources[at].id, was->id) != 0) {
+            mu_text_buffer_add(text, "- history of %s on %s\n", was->id,
+                               after->name);
+            continue;
+        }
+        change = newest_failure(&after->resources[at]) - newest_failure(was);
+        if (change != 0) {
+            mu_text_buffer_add(text,
+                               change > 0 ? "+ %s on %s: failed\n"
+                                          : "- failures of %s on %s\n",
+                               was->id, after->name);
+        }
+        at++;
+    }
+}
+
+static void
+tell_tickets(const struct mu_status *before, const struct mu_status *after,
+             struct mu_text_buffer *text)
+{
+    for (uint32_t i = 0; i < after->tickets_count; i++) {
+        const struct mu_status_ticket *is = &after->tickets[i];
+        const struct mu_status_ticket *was = NULL;
+
+        for (uint32_t k = 0; k < before->tickets_count; k++) {
+            if (strcmp(before->tickets[k].id, is->id) == 0) {
+                was = &before->tickets[k];
+            }
+        }
+        if (!was || was->is_granted != is->is_granted ||
+            was->is_standby != is->is_standby) {
+            mu_text_buffer_add(text, "+ ticket %s: %s, %s\n", is->id,
+                               is->is_granted ? "granted" : "not granted",
+                               is->is_standby ? "in standby" : "active");
+        }
+    }
+}
+
+static bool
+is_down(const struct mu_status_node *node)
+{
+    return node->remote_state == MU_REMOTE_STATE_UNSET ? node->expected == MU_EXPECTED_DOWN
+                                                       : node->remote_state == MU_REMOTE_STATE_DOWN;
+}
+
+/* What is known now and was not, line by line. The nodes are the same. */
+static void
+tell(const struct mu_status *before, const struct mu_status *after,
+     struct mu_text_buffer *text)
+{
+    for (uint32_t i = 0; i < after->nodes_count; i++) {
+        if (is_down(&after->nodes[i]) && !is_down(&before->nodes[i])) {
+            mu_text_buffer_add(text, "+ node %s: confirmed down\n",
+                               after->nodes[i].name);
+            continue;
+        }
+        tell_histories(&before->nodes[i], &after->nodes[i], text);
+        tell_attributes(&before->nodes[i], &after->nodes[i], text);
+    }
+    if (before->is_remote_fencing_paused && !after->is_remote_fencing_paused) {
+        mu_text_buffer_add(text, "- fencing of remote nodes is paused\n");
+    }
+    tell_tickets(before, after, text);
+}
+
+/* Whether the newest operation has succeeded, so that the history tells the state. */
+static bool
+is_state_known(const struct mu_status_resource *resource)
+{
+    int32_t failure = newest_failure(resource);
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (!resource->ops[i].is_failure && resource->ops[i].call_id > failure) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct mu_status_resource
+without_failures(struct mu_arena *arena, struct mu_status_resource resource)
+{
+    struct mu_status_op *ops = mu_arena_new(arena, struct mu_status_op, resource.ops_count);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < resource.ops_count; i++) {
+        if (!resource.ops[i].is_failure) {
+            ops[count++] = resource.ops[i];
+        }
+    }
+    resource.ops = ops;
+    resource.ops_count = count;
+    return resource;
+}
+
+/* Gives 'after' back the deleted histories that tell a state. Both are sorted by id. */
+static void
+probe_node(struct mu_arena *arena, const struct mu_status_node *before,
+           struct mu_status_node *after)
+{
+    struct mu_status_resource *all = mu_arena_new(
+        arena, struct mu_status_resource, before->resources_count + after->resources_count + 1);
+    uint32_t count = 0;
+    uint32_t at = 0;
+
+    for (uint32_t i = 0; i < before->resources_count; i++) {
+        const struct mu_status_resource *was = &before->resources[i];
+
+        if (at < after->resources_count && strcmp(after->resources[at].id, was->id) == 0) {
+            all[count++] = after->resources[at++];
+        } else if (is_state_known(was)) {
+            all[count++] = without_failures(arena, *was);
+        }
+    }
+    after->resources = all;
+    after->resources_count = count;
+}
+
+/* Returns 'after' as it is once the probes that follow a cleanup have found each resource
+ * in its last known state. The scheduler alone would take all of them for stopped. */
+static const struct mu_snapshot *
+probed(struct mu_arena *arena, const struct mu_status *before,
+       const struct mu_snapshot *after)
+{
+    struct mu_snapshot *snapshot = mu_arena_copy(arena, after, sizeof(*after));
+    struct mu_status *status = mu_arena_copy(arena, after->status, sizeof(*status));
+    struct mu_status_node *nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*nodes));
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        probe_node(arena, &before->nodes[i], &nodes[i]);
+    }
+    status->nodes = nodes;
+    snapshot->status = status;
+    return snapshot;
+}
+
+/* A request can release actions that were waiting. Returns 'after' without the operations
+ * that began in that way, so that they are planned as effects of the request. A fencing is also
+ * added to 'text': no plan has it for an offline node, or in maintenance. */
+static const struct mu_snapshot *
+without_new_flights(struct mu_arena *arena, const struct mu_status *before,
+                    const struct mu_snapshot *after, struct mu_text_buffer *text)
+{
+    struct mu_snapshot *snapshot = mu_arena_copy(arena, after, sizeof(*after));
+    struct mu_status *status = mu_arena_copy(arena, after->status, sizeof(*status));
+
+    status->flights = mu_arena_new(arena, struct mu_status_flight, status->flights_count + 1);
+    status->flights_count = 0;
+    for (uint32_t i = 0; i < after->status->flights_count; i++) {
+        const struct mu_status_flight *one = &after->status->flights[i];
+        bool is_kept = false;
+
+        for (uint32_t k = 0; k < before->flights_count && !is_kept; k++) {
+            is_kept = before->flights[k].op_id == one->op_id;
+        }
+        if (is_kept) {
+            status->flights[status->flights_count++] = *one;
+        } else if (!one->op.resource) {
+            mu_text_buffer_add(text, "+ node %s: fencing (%s)\n", status->nodes[one->node].name,
+                               one->op.name);
+        }
+    }
+    snapshot->status = status;
+    return snapshot;
+}
+
+static void
+show(struct mu_tool *tool, struct mu_pending_preview change, struct mu_text_buffer *text)
+{
+    json_t *answer = NULL;
+
+    change.plan = mu_annotate_plan(&tool->arena, change.after, MU_SCHED_AHEAD);
+    if (tool->is_json) {
+        answer = json_pack("{s:s, s:s, s:o}", "difference", "", "state",
+                           text->data ? text->data : "", "plan",
+                           mu_preview_plan_json(&tool->arena, change.after, change.plan));
+    } else {
+        mu_text_buffer_add(text, "%s", text->data ? "" : "nothing would change\n");
+        mu_preview_plan(tool, change.after, change.plan, text);
+    }
+    if (mu_pending_preview_is_needed(change.plan)) {
+        mu_pending_preview_add(&change, answer, text);
+    }
+    if (!answer || !mu_tool_answer(tool, answer)) {
+        mu_output_print(text->data);
+    }
+}
+
+int
+mu_request_preview_try(struct mu_tool *tool, const json_t *request,
+                       struct mu_state *state, const char **ret_refusal)
+{
+    struct mu_request event = {0};
+    struct mu_errbuf err = {.text = ""};
+    int r = mu_request_read(request, NULL, &event, &tool->arena, &err);
+
+    if (r < 0) {
+        *ret_refusal = mu_arena_strdup(&tool->arena, err.text);
+        return r;
+    }
+    return mu_state_dump_change(state, &event, mu_tool_now_ms(), &tool->arena,
+                                ret_refusal);
+}
+
+/* For a user who may make the change, but not read the state on which it is tried. */
+static int
+show_unknown(const struct mu_tool *tool)
+{
+    if (!mu_tool_answer(tool, json_pack("{s:s, s:n, s:b}", "difference", "", "plan",
+                                        "status_hidden", true))) {
+        mu_output_line("the effect on the cluster is unknown: a preview needs its full state, "
+                       "which is withheld from restricted roles and from remote nodes");
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_request_preview_show(struct mu_tool *tool, const json_t *request)
+{
+    struct mu_arena *arena = &tool->arena;
+    const struct mu_snapshot *before;
+    const struct mu_snapshot *after;
+    struct mu_state *state = NULL;
+    struct mu_text_buffer text;
+    const char *refusal = NULL;
+    uint32_t coordinator = 0;
+    bool is_permitted = mu_client_authorize(tool, json_deep_copy(request), &refusal);
+    bool is_cleanup =
+        mu_field_is(request, "request", "cleanup") || mu_field_is(request, "request", "refresh");
+    const char *hidden = NULL;
+    int code;
+
+    if (!mu_client_authorize(tool, json_pack("{s:s}", "request", "state"), &hidden) && hidden &&
+        (is_permitted || refusal)) {
+        return refusal ? mu_tool_fail(tool, "%s", refusal) : show_unknown(tool);
+    }
+    code = refusal ? mu_diagnostic_refuse(tool, refusal, false) : MU_TOOL_OK;
+    code = code ? code : mu_snapshot_get_state(tool, &state, &coordinator);
+    if (code) {
+        return code;
+    }
+    before = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
+    if (mu_request_preview_try(tool, request, state, &refusal) < 0) {
+        return mu_tool_fail(tool, "%s", refusal);
+    }
+    after = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
+    mu_text_buffer_init(&text, arena);
+    after = without_new_flights(arena, before->status, after, &text);
+    tell(before->status, after->status, &text);
+    if (is_cleanup) {
+        after = probed(arena, before->status, after);
+        if (text.data) {
+            mu_diagnostic_annotate(tool, json_pack("{s:s}", "assumption", ASSUMPTION));
+        }
+        if (text.data && !tool->is_json) {
+            mu_text_buffer_add(&text, "if " ASSUMPTION ", ");
+        }
+    }
+    show(tool,
+         (struct mu_pending_preview){.before = before, .after = after, .is_cleanup = is_cleanup},
+         &text);
+    return MU_TOOL_OK;
+}

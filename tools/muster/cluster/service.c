@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Service: the daemon of this node as a service of the operating system. */
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "sys/spawn.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+#include "tools/common/host/local_daemon.h"
+#include "tools/common/preview/lease_preview.h"
+#include "tools/common/preview/no_primary.h"
+#include "tools/muster/commands.h"
+
+enum { STARTUP_MS = 60000, PAUSE_US = 200000 };
+
+static mu_tool_function startup_wait;
+
+static int
+service_control(struct mu_tool *tool, int argc, char **argv)
+{
+    const char *verb = tool->datum;
+    bool is_leaving = strcmp(verb, "stop") == 0 || strcmp(verb, "restart") == 0;
+    const char *unit = mu_local_daemon_name();
+    const char *const systemctl[] = {"systemctl", verb, unit, NULL};
+    int code = MU_TOOL_OK;
+
+    if (mu_arguments_has(tool, "--all")) {
+        return mu_muster_setup_program(tool, argc, argv);
+    }
+    if (argc > 0) {
+        return mu_tool_fail(tool,
+                            "cannot control node \"%s\" remotely; run the "
+                            "command on that node: ssh %s %s cluster %s",
+                            argv[0], argv[0], tool->program, verb);
+    }
+    if (is_leaving) {
+        code = mu_no_primary_before_leaving(tool);
+    }
+    if (code) {
+        return code;
+    }
+    if (tool->is_dry_run) {
+        const char *consequence = strcmp(verb, "stop") == 0 && !mu_local_daemon_is_remote()
+                                      ? mu_lease_preview_stop(tool)
+                                      : NULL;
+
+        mu_output_format("systemctl %s %s\n", verb, unit);
+        if (consequence) {
+            mu_tool_warn(tool, "%s", consequence);
+        }
+        return MU_TOOL_OK;
+    }
+    if (mu_spawn_run(&(struct mu_spawn){.argv = systemctl}, MU_SPAWN_NO_TIMEOUT) != 0) {
+        return mu_tool_fail(tool, "\"systemctl %s %s\" failed; run \"systemctl status %s\"", verb,
+                            unit, unit);
+    }
+    if (tool->is_waiting && strstr(verb, "start")) {
+        code = startup_wait(tool, 0, argv);
+        return code ? code : mu_client_settle(tool);
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_setup_wrap(tool, service_control, argc, argv);
+}
+
+static int
+startup_wait(struct mu_tool *tool, int argc, char **argv)
+{
+    int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : STARTUP_MS;
+    int64_t end_ms;
+    struct mu_connection *ipc;
+
+    if (argc > 1 || (argc == 1 && mu_text_parse_user_duration(argv[0], &wait_ms))) {
+        return argc > 1 ? mu_error_unexpected(tool, argv[1])
+                        : mu_error_invalid(tool, argv[0], "the timeout",
+                                           "a duration such as 30 or 2min");
+    }
+    end_ms = mu_tool_now_ms() + wait_ms;
+    while (mu_tool_now_ms() < end_ms) {
+        struct mu_client_answer answer = {.takes_refusal = true};
+        bool is_up = false;
+
+        if (mu_connection_open(NULL, PAUSE_US / 1000, &ipc, NULL) == 0) {
+            is_up = mu_client_ask_on(tool, ipc,
+                                     json_pack("{s:s}", "request", "status"),
+                                     PAUSE_US / 100, &answer) == MU_TOOL_OK;
+            json_decref(answer.result);
+            mu_connection_close(ipc);
+        }
+        if (is_up) {
+            return MU_TOOL_OK;
+        }
+        (void)usleep(PAUSE_US);
+    }
+    return mu_tool_fail(tool,
+                        "timed out after %lld s waiting for the cluster to "
+                        "start; run \"systemctl status %s\"",
+                        (long long)(wait_ms / 1000),
+                        mu_local_daemon_is_remote() ? mu_local_daemon_name() : "musterd corosync");
+}
+
+int
+mu_muster_service_wait(struct mu_tool *tool, int argc, char **argv)
+{
+    return mu_muster_setup_wrap(tool, startup_wait, argc, argv);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_MUSTER_DECLARE_H
+#define MU_TOOLS_MUSTER_DECLARE_H
+
+/* Limits a file, an editor's text, a draft or a revision to what the operator has declared.
+ *
+ * It runs crm/preserve.h with the cluster's writers and the command's options, and prints the
+ * findings. A CIB file that is no shadow copy of the cluster has no writers, and is replaced. */
+
+#include "crm/preserve.h"
+#include "tools/common/config/cib_edit.h"
+
+/* Call it after 'edit->doc' has been replaced. Of 'preserve', set only 'base', 'scope' and
+ * 'origin'. Returns an exit code. */
+MU_NODISCARD int mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve preserve);
+
+/* The same after the file 'text' has been loaded; 'is_whole' if it deletes what it omits. */
+MU_NODISCARD int mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_whole);
+
+/* Call it after objects have been deleted, renamed or erased. Without --force, it refuses a
+ * change that discards an agent's value with a resource. Returns an exit code. */
+MU_NODISCARD int mu_declare_check_removal(struct mu_cib_edit *edit);
+
+/* Brings the overrides and agents' values in both versions of a draft up to date with
+ * 'edit->doc', so that a merge neither reverts them nor finds a conflict. If 'edit->is_whole',
+ * the draft counts as a file. Returns an exit code. */
+MU_NODISCARD int mu_declare_rebase(struct mu_cib_edit *edit, struct mu_doc *before,
+                                   struct mu_doc *after, bool is_forced);
+
+#endif /* MU_TOOLS_MUSTER_DECLARE_H */

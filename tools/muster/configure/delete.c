@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Delete and rename of what runs. The cluster would have to stop it without
+ * knowing its parameters, and under another name it would start it beside
+ * itself: so it is refused, or stopped first with --force. */
+
+#include <string.h>
+
+#include "base/index.h"
+#include "base/text.h"
+#include "crm/edit.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/live.h"
+#include "tools/muster/commands.h"
+
+enum { STOP_WAIT_MS = 600000, IDS_COUNT_MAX = 128, NAMES_COUNT_MAX = 5 };
+
+/* Running primitives, and what they were told to be before. */
+struct running {
+    const char *ids[IDS_COUNT_MAX];
+    const char *roles[IDS_COUNT_MAX]; /* Null: nothing was said. */
+    const char *renamed;              /* The new name of the first, or null. */
+    unsigned count;
+    bool is_restoring;
+};
+
+/* Tells whether the primitive 'id', or an instance of it, is active. */
+static bool
+is_active(const json_t *status, const char *id)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        const char *its = mu_field_text(one, "id");
+
+        if (its && mu_field_is(one, "kind", "primitive") &&
+            mu_text_is_instance(its, id) &&
+            json_array_size(json_object_get(one, "nodes")) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The words are names of objects; only primitives among them are stopped. */
+static int
+find_running(struct mu_tool *tool, int argc, char **argv,
+             struct running *running)
+{
+    int last = strcmp(argv[0], "rename") == 0 && argc > 2 ? 2 : argc;
+    json_t *status = NULL;
+    int code = mu_live_status(tool, &status);
+
+    for (int i = 1; i < last && !code; i++) {
+        if (running->count < IDS_COUNT_MAX && is_active(status, argv[i])) {
+            running->ids[running->count++] = argv[i];
+        }
+    }
+    json_decref(status);
+    return code;
+}
+
+static int
+refuse(struct mu_tool *tool, const struct running *running)
+{
+    return mu_diagnostic_refuse(
+        tool,
+        mu_text_make(&tool->arena,
+                     "resource \"%s\"%s running; run \"muster resource stop %s\" first, or use "
+                     "--force to stop %s automatically",
+                     running->ids[0], running->count > 1 ? " and others are" : " is",
+                     running->ids[0], running->count > 1 ? "them" : "it"),
+        true);
+}
+
+static int
+restore_one(struct mu_cib_edit *edit, const char *id, const char *role,
+            struct mu_report *report)
+{
+    if (!mu_edit_get(edit->doc, id, MU_EDIT_META, "target-role")) {
+        return MU_TOOL_OK; /* It is gone. */
+    }
+    return mu_edit_resource(
+               edit->doc, id,
+               &(struct mu_edit_value){MU_EDIT_META, "target-role", role},
+               report)
+               ? MU_TOOL_FAILED
+               : MU_TOOL_OK;
+}
+
+static int
+change(struct mu_cib_edit *edit, void *context)
+{
+    struct running *running = context;
+    struct mu_report report;
+    int code = MU_TOOL_OK;
+
+    mu_report_init(&report, &edit->tool->arena);
+    for (unsigned i = 0; i < running->count && !code; i++) {
+        const char *id = running->ids[i];
+
+        if (running->is_restoring) {
+            code = restore_one(
+                edit, i == 0 && running->renamed ? running->renamed : id,
+                running->roles[i], &report);
+            continue;
+        }
+        running->roles[i] = mu_arena_strdup(
+            &edit->tool->arena,
+            mu_edit_get(edit->doc, id, MU_EDIT_META, "target-role"));
+        code = mu_edit_resource(edit->doc, id,
+                                &(struct mu_edit_value){
+                                    MU_EDIT_META, "target-role", "Stopped"},
+                                &report)
+                   ? MU_TOOL_FAILED
+                   : MU_TOOL_OK;
+    }
+    mu_diagnostic_report(edit->tool, NULL, "", &report, code != 0);
+    return code;
+}
+
+/* Makes the change without remarks: it is only a means. */
+static int
+quietly(struct mu_tool *tool, struct running *running)
+{
+    struct mu_tool_voice voice = mu_tool_hush(tool);
+    int code = mu_cib_edit_run(tool, change, running);
+
+    mu_tool_speak(tool, voice);
+    return code;
+}
+
+/* All have stopped, or nothing more is going to happen. */
+static bool
+is_enough(const json_t *status, void *context)
+{
+    const struct running *running = context;
+    bool is_any = false;
+
+    for (unsigned i = 0; i < running->count; i++) {
+        is_any = is_any || is_active(status, running->ids[i]);
+    }
+    return !is_any ||
+           mu_field_is_true(json_object_get(status, "cluster"), "idle");
+}
+
+static int
+stop(struct mu_tool *tool, struct running *running)
+{
+    json_t *status = NULL;
+    bool is_done = false;
+    int code = quietly(tool, running);
+
+    if (code) {
+        return code;
+    }
+    code = mu_live_wait(
+        tool, tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)STOP_WAIT_MS,
+        is_enough, running, &status, &is_done);
+    for (unsigned i = 0; i < running->count && !code; i++) {
+        const char *reason = mu_live_reason(status, running->ids[i]);
+
+        if (is_active(status, running->ids[i])) {
+            code = mu_tool_fail(
+                tool,
+                "cannot stop resource \"%s\"%s%s; its configuration was "
+                "not changed",
+                running->ids[i], reason ? ": " : "", reason ? reason : "");
+        }
+    }
+    json_decref(status);
+    return code;
+}
+
+int
+mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
+                     mu_tool_function *statement)
+{
+    struct running running = {0};
+    bool is_rename = strcmp(argv[0], "rename") == 0;
+    int code = find_running(tool, argc, argv, &running);
+    int restored = MU_TOOL_OK;
+
+    if (!code && running.count > 0 && !tool->is_forced) {
+        code = refuse(tool, &running);
+    }
+    if (code || running.count == 0 || tool->is_dry_run) {
+        return code ? code : statement(tool, argc, argv);
+    }
+    if (tool->draft) {
+        return statement(tool, argc, argv); /* Nothing happens yet. */
+    }
+    code = stop(tool, &running);
+    if (!code) {
+        code = statement(tool, argc, argv);
+        running.renamed = !code && is_rename ? argv[argc - 1] : NULL;
+    }
+    if (code == MU_TOOL_NO_DAEMON) {
+        (void)mu_tool_fail(tool,
+                           "the result is unknown: resource \"%s\" might have "
+                           "been stopped or %s; run \"muster status\" on "
+                           "another node",
+                           running.ids[0], is_rename ? "renamed" : "deleted");
+        return code;
+    }
+    if (code || is_rename) {
+        running.is_restoring = true;
+        restored = quietly(tool, &running);
+    }
+    return code ? code : restored;
+}
+
+/* Tells whether 'element' is a service; a fence device is none. */
+static bool
+is_service(const struct mu_doc_element *element)
+{
+    const char *class = mu_doc_get(element, "class");
+
+    return mu_doc_is(element, "primitive") && mu_doc_get(element, "id") &&
+           !(class && strcmp(class, "stonith") == 0);
+}
+
+/* Returns the next service behind 'element', or null. */
+static const struct mu_doc_element *
+service_next(const struct mu_doc *doc, const struct mu_doc_element *element)
+{
+    do {
+        element = mu_doc_walk(element, mu_doc_root(doc));
+    } while (element && !is_service(element));
+    return element;
+}
+
+/* Names the services that run and are in 'before' only, or returns null. */
+static const char *
+name_lost(struct mu_cib_edit *edit, const struct mu_doc *before)
+{
+    struct mu_tool *tool = edit->tool;
+    const struct mu_doc_element *one = mu_doc_root(before);
+    struct mu_text_buffer names;
+    struct mu_index kept;
+    json_t *status = NULL;
+    unsigned count = 0;
+
+    mu_text_buffer_init(&names, &tool->arena);
+    mu_index_init(&kept, &tool->arena);
+    for (const struct mu_doc_element *it = mu_doc_root(edit->doc);
+         (it = service_next(edit->doc, it));) {
+        (void)mu_index_add(&kept, mu_doc_get(it, "id"), 0);
+    }
+    while ((one = service_next(before, one))) {
+        const char *id = mu_doc_get(one, "id");
+
+        if (mu_index_find(&kept, id) != MU_INDEX_NONE) {
+            continue;
+        }
+        if (!status && mu_live_status(tool, &status)) {
+            break; /* It has said so, and the change will fail as well. */
+        }
+        if (!is_active(status, id)) {
+            continue;
+        }
+        if (++count <= NAMES_COUNT_MAX) {
+            mu_text_buffer_add(&names, "%s%s", count > 1 ? ", " : "", id);
+        }
+    }
+    json_decref(status);
+    if (count > NAMES_COUNT_MAX) {
+        mu_text_buffer_add(&names, " and %u more", count - NAMES_COUNT_MAX);
+    }
+    return names.data;
+}
+
+int
+mu_muster_delete_guard(struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    const char *names;
+    struct mu_doc *before;
+
+    if (tool->file || tool->draft || tool->is_forced ||
+        (tool->is_dry_run && !mu_arguments_has(tool, "--dry-run")) ||
+        mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
+        return MU_TOOL_OK;
+    }
+    names = name_lost(edit, before);
+    mu_doc_free(before);
+    if (names && !service_next(edit->doc, mu_doc_root(edit->doc))) {
+        return mu_diagnostic_refuse(
+            tool,
+            mu_text_make(&tool->arena,
+                         "this change would remove all resources, including running ones (%s); "
+                         "nothing was changed; check that the input is complete, or use --force",
+                         names),
+            true);
+    }
+    if (names && !tool->is_dry_run) {
+        mu_tool_warn(tool,
+                     "the cluster will stop running resources that are no "
+                     "longer configured: %s",
+                     names);
+    }
+    return MU_TOOL_OK;
+}

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Plan: what the cluster does and will do, and what a new configuration would
+ * change. */
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/field.h"
+#include "base/time.h"
+#include "explain/why.h"
+#include "show/hazard.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/cli/table.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/muster/commands.h"
+#include "tools/muster/job/job_look.h"
+#include "tools/muster/simulate/simulate.h"
+
+struct load {
+    const char *path;
+    const char *text;
+    size_t size;
+};
+
+static void
+write_plan(struct mu_tool *tool, const json_t *plan)
+{
+    struct mu_table table = {.arena = &tool->arena,
+                             .columns_count = 4,
+                             .dispensable = 4,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
+    const json_t *flights = json_object_get(plan, "flights");
+    const char *now = mu_field_text(plan, "now");
+    struct mu_text_buffer text;
+    int64_t now_ms = 0;
+    const json_t *one;
+    size_t i;
+
+    if (now && mu_time_parse(now, &now_ms)) {
+        now_ms = 0;
+    }
+    json_array_foreach(flights, i, one)
+    {
+        struct mu_table_row *row = mu_table_add(&table);
+        const char *since = mu_field_text(one, "since");
+        char span[MU_TIME_SIZE];
+        int64_t since_ms;
+
+        row->indent = 2;
+        row->cells[0].text = mu_field_text(one, "task");
+        row->cells[1].text = mu_field_text(one, "resource");
+        row->cells[2].text = mu_field_text(one, "node");
+        row->cells[3].text = "running";
+        if (since && mu_time_parse(since, &since_ms) == 0) {
+            mu_time_span(now_ms - since_ms, span);
+            row->cells[3].text =
+                mu_text_make(&tool->arena, "running for %s", span);
+        }
+    }
+    json_array_foreach(json_object_get(plan, "actions"), i, one)
+    {
+        const char *kind = mu_field_text(one, "kind");
+        const char *task = mu_field_text(one, "task");
+        const char *wait = mu_field_text(one, "waits_for");
+        const char *cause = mu_field_text(one, "cause");
+        struct mu_table_row *row;
+
+        if (mu_field_is_true(one, "in_flight") || (kind && strcmp(kind, "pseudo") == 0) ||
+            (!tool->is_full && task && strcmp(task, "monitor") == 0)) {
+            continue;
+        }
+        row = mu_table_add(&table);
+        row->indent = 2;
+        row->cells[0].text = task;
+        row->cells[1].text = mu_field_text(one, "resource");
+        row->cells[2].text = mu_field_text(one, "node");
+        row->cells[3].text = mu_why_first_line(&tool->arena, &cause);
+        while (cause) {
+            mu_table_add(&table)->cells[3].text = mu_why_step(&tool->arena, &cause);
+        }
+        if (wait) {
+            mu_table_add(&table)->cells[3].text = mu_text_make(&tool->arena, "after %s", wait);
+        }
+    }
+    mu_text_buffer_init(&text, &tool->arena);
+    mu_table_write(&table, &text);
+    if (table.rows.count == 0) {
+        mu_text_buffer_add(&text, "no actions are in progress or planned\n");
+    }
+    mu_output_print(text.data);
+}
+
+static int
+show_plan(struct mu_tool *tool)
+{
+    json_t *plan = NULL;
+    int code =
+        mu_client_ask(tool, json_pack("{s:s}", "request", "plan"), &plan);
+
+    if (code) {
+        return code;
+    }
+    if (!mu_tool_answer(tool, json_incref(plan))) {
+        write_plan(tool, plan);
+    }
+    json_decref(plan);
+    return MU_TOOL_OK;
+}
+
+static int
+read_load(struct mu_tool *tool, const char *path, struct load *ret_load)
+{
+    char *text;
+    int code = mu_tool_read_text(tool, path, &text, &ret_load->size);
+
+    if (code) {
+        return code;
+    }
+    ret_load->path = strcmp(path, "-") == 0 ? "standard input" : path;
+    ret_load->text = text;
+    return MU_TOOL_OK;
+}
+
+static int
+change(struct mu_cib_edit *edit, void *context)
+{
+    const struct load *load = context;
+
+    return mu_muster_configure_put(edit, load->path, load->text, load->size,
+                                   "apply");
+}
+
+int
+mu_muster_plan_run(struct mu_tool *tool, int argc, char **argv)
+{
+    struct load load = {0};
+    int code;
+
+    if (argc == 0) {
+        return show_plan(tool);
+    }
+    if (argc > 1) {
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\"; expected only "
+                             "one file",
+                             argv[1]);
+    }
+    code = read_load(tool, argv[0], &load);
+    if (code) {
+        return code;
+    }
+    tool->is_dry_run = true;
+    return mu_cib_edit_run(tool, change, &load);
+}
+
+/* Returns null after an error message. */
+static json_t *
+ask_past(struct mu_tool *tool, const char *name)
+{
+    json_t *result = NULL;
+
+    return mu_client_ask(tool, json_pack("{s:s}", "request", name), &result) ? NULL : result;
+}
+
+/* The CIB contains neither the jobs nor the results of fence checks. */
+static int
+simulate_live(struct mu_tool *tool, struct mu_span cib, int argc, char **argv)
+{
+    json_t *status = tool->past ? ask_past(tool, "status") : mu_client_try_status();
+    json_t *jobs = tool->past ? ask_past(tool, "jobs") : NULL;
+    struct mu_simulation simulation = {
+        .tool = tool,
+        .jobs = tool->past ? json_incref(json_object_get(jobs, "jobs")) : mu_job_look_running(tool),
+        .facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena)};
+    int code = tool->past && !(status && jobs)
+                   ? MU_TOOL_NO_DAEMON
+                   : mu_muster_simulate_live(&simulation, cib, argc, argv);
+
+    if (!code && simulation.facts.obstacles_count > 0) {
+        mu_tool_warn(tool,
+                     "the simulation ignores drills, but resource \"%s\" has failed one on node "
+                     "\"%s\"; run \"muster audit\"",
+                     simulation.facts.obstacles[0].resource, simulation.facts.obstacles[0].node);
+    }
+    json_decref(jobs);
+    json_decref(simulation.jobs);
+    json_decref(status);
+    return code;
+}
+
+/* Without a file the state is the live one. */
+int
+mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
+{
+    char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + 2);
+    const char *when = mu_arguments_text(tool, "--time");
+    struct mu_cib_edit edit;
+    int count = 1; /* The first word is the file. */
+    int code;
+
+    for (int i = 0; i < argc; i++) {
+        if (mu_muster_simulate_event_length(argc - i, argv + i) > 0) {
+            int length = mu_muster_simulate_event_length(argc - i, argv + i);
+
+            memcpy(words + count, argv + i, (size_t)length * sizeof(*words));
+            count += length;
+            i += length - 1;
+        } else if (strchr(argv[i], '=') && access(argv[i], R_OK)) {
+            words[count++] = argv[i];
+        } else if (!words[0] && argv[i][0] != '-' &&
+                   access(argv[i], R_OK) == 0) {
+            words[0] = argv[i];
+        } else {
+            const char *nearest = mu_muster_simulate_nearest(argv[i]);
+
+            return mu_tool_usage(tool,
+                                 "unexpected argument \"%s\": expected an event "
+                                 "or a readable file%s%s%s",
+                                 argv[i],
+                                 nearest ? "; did you mean \"" : "",
+                                 nearest ? nearest : "", nearest ? "\"?" : "");
+        }
+    }
+    if (when) {
+        int64_t wall_ms;
+
+        words[count++] = mu_time_parse(when, &wall_ms) == 0
+                             ? mu_text_make(&tool->arena, "time=%lld",
+                                            (long long)(wall_ms / 1000))
+                             : mu_text_make(&tool->arena, "time=%s", when);
+    }
+    if (words[0] && tool->past) {
+        return mu_tool_usage(tool, "option \"--at\" cannot be used with a CIB file; for a saved "
+                                   "recording, use --recording PATH");
+    }
+    if (words[0]) {
+        tool->file = NULL;
+        return mu_muster_simulate_run(tool, count, words);
+    }
+    if (tool->file) {
+        return mu_muster_simulate_run(tool, count - 1, words + 1);
+    }
+    code = mu_cib_edit_open(tool, true, &edit);
+    if (code) {
+        return code;
+    }
+    code = mu_snapshot_require_status(tool);
+    if (code) {
+        mu_cib_edit_close(&edit);
+        return code;
+    }
+    mu_cib_edit_prune(&edit);
+    mu_cib_edit_close(&edit);
+    return simulate_live(
+        tool, (struct mu_span){(const unsigned char *)edit.before, edit.before_size},
+        count - 1, words + 1);
+}

@@ -1,0 +1,396 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Revisions: who changed the configuration, what that was, and back again. */
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/revision.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/cli/table.h"
+#include "tools/common/client/client.h"
+#include "tools/common/config/precondition.h"
+#include "tools/common/preview/preview.h"
+#include "tools/muster/commands.h"
+#include "tools/muster/configure/declare.h"
+
+enum { TRIES_COUNT_MAX = 8 };
+
+/* A revision with its content, as the daemon told it. */
+struct told {
+    json_t *json; /* Owned. */
+    const char *name;
+    struct mu_span xml; /* A whole <cib>. */
+};
+
+/* The changes by operators that a rollback undoes. */
+struct undone {
+    const char *newest; /* The revision of the last one; null if there is none. */
+    enum mu_preserve_scope scope;
+};
+
+static enum mu_writer_kind
+writer_of(const json_t *revision)
+{
+    return mu_writers_parse(mu_field_text(revision, "writer"));
+}
+
+static bool
+is_from_conflict(const json_t *revision)
+{
+    return mu_field_is(revision, "program", MU_REVISION_KEPT);
+}
+
+static void
+write_table(struct mu_tool *tool, const json_t *revisions)
+{
+    struct mu_table table = {.arena = &tool->arena,
+                             .columns_count = 5,
+                             .dispensable = 5,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
+    struct mu_table_row *row = mu_table_add(&table);
+    struct mu_text_buffer text;
+    const json_t *one;
+    size_t i;
+
+    row->is_heading = true;
+    row->cells[0].text = "REV";
+    row->cells[1].text = "WHEN";
+    row->cells[2].text = "WHO";
+    row->cells[3].text = "CHANGED";
+    row->cells[4].text = "MESSAGE";
+    json_array_foreach(revisions, i, one)
+    {
+        json_int_t objects = mu_field_number(one, "objects");
+        bool is_kept = mu_field_is_true(one, "kept");
+
+        row = mu_table_add(&table);
+        row->cells[0].text = mu_field_text(one, "revision");
+        row->cells[1].text = mu_precondition_time(tool, one);
+        row->cells[2].text = mu_text_make(&tool->arena, "%s%s", mu_precondition_author(tool, one),
+                                          writer_of(one) == MU_WRITER_AGENT ? " (agent)" : "");
+        row->cells[3].text =
+            is_from_conflict(one)
+                ? "not applied"
+                : mu_text_make(&tool->arena, "%lld %s", (long long)objects,
+                               objects == 1 ? "object" : "objects");
+        row->cells[4].text =
+            mu_text_make(&tool->arena, "%s%s", mu_field_text(one, "message"),
+                         is_kept ? "" : " (content no longer kept)");
+    }
+    mu_text_buffer_init(&text, &tool->arena);
+    mu_table_write(&table, &text);
+    mu_output_print(json_array_size(revisions) > 0
+                        ? text.data
+                        : "nothing has been configured yet\n");
+}
+
+int
+mu_muster_revisions_run(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *answer = NULL;
+    int code;
+
+    code = mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"),
+                         &answer);
+    if (code) {
+        return code;
+    }
+    if (!mu_tool_answer(tool, json_incref(answer))) {
+        write_table(tool, json_object_get(answer, "revisions"));
+    }
+    json_decref(answer);
+    return MU_TOOL_OK;
+}
+
+static int
+fetch(struct mu_tool *tool, const char *name, struct told *ret_told)
+{
+    const json_t *xml;
+    const char *cib;
+    int code = mu_client_ask(tool,
+                             json_pack("{s:s, s:s}", "request", "revision",
+                                       "revision", name),
+                             &ret_told->json);
+
+    if (code) {
+        return code;
+    }
+    xml = json_object_get(ret_told->json, "xml");
+    cib = mu_text_make(&tool->arena, "<cib>%s</cib>",
+                       json_string_value(xml) ? json_string_value(xml) : "");
+    ret_told->name = mu_field_text(ret_told->json, "revision");
+    ret_told->xml =
+        (struct mu_span){(const unsigned char *)cib, strlen(cib)};
+    return MU_TOOL_OK;
+}
+
+/* "0.12 by root@node1, 3m ago: because". */
+static const char *
+title(struct mu_tool *tool, const struct told *told)
+{
+    return mu_text_make(&tool->arena, "%s by %s, %s: %s", told->name,
+                        mu_precondition_author(tool, told->json),
+                        mu_precondition_time(tool, told->json),
+                        mu_field_text(told->json, "message"));
+}
+
+static int
+show_difference(struct mu_tool *tool, const struct told *from,
+                const struct told *to)
+{
+    struct mu_text_buffer text;
+    json_t *objects = NULL;
+    int code;
+
+    if (tool->is_json) {
+        code = mu_preview_diff_json(tool, from->xml, to->xml, &objects);
+        if (!code) {
+            (void)mu_tool_answer(tool, json_pack("{s:s, s:s, s:o}", "from", from->name,
+                                                 "to", to->name, "objects", objects));
+        }
+        return code;
+    }
+    mu_text_buffer_init(&text, &tool->arena);
+    code = mu_preview_diff(tool, from->xml, to->xml, &text);
+    if (!code) {
+        mu_output_format("from %s\nto   %s\n%s", title(tool, from),
+                         title(tool, to),
+                         text.data ? text.data : "no differences\n");
+    }
+    return code;
+}
+
+int
+mu_muster_revisions_diff(struct mu_tool *tool, int argc, char **argv)
+{
+    struct told from = {0};
+    struct told to = {0};
+    int code;
+
+    code = fetch(tool, argv[0], &from);
+    if (!code) {
+        code = fetch(tool, argc > 1 ? argv[1] : "current", &to);
+    }
+    if (!code && argc == 1 && is_from_conflict(from.json)) {
+        /* It was never in force, so there is no change since then to show. */
+        if (!tool->is_json) {
+            mu_output_format("revision %s is not applied: it conflicted with "
+                             "another configuration, and was saved for "
+                             "review;\n"
+                             "\"muster rollback %s\" would make these "
+                             "changes:\n",
+                             from.name, from.name);
+        }
+        code = show_difference(tool, &to, &from);
+    } else if (!code) {
+        code = show_difference(tool, &from, &to);
+    }
+    json_decref(from.json);
+    json_decref(to.json);
+    return code;
+}
+
+/* Puts the content of a revision in place of what 'edit' holds. */
+static int
+restore(struct mu_cib_edit *edit, const struct told *told)
+{
+    const struct mu_doc_element *old =
+        mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
+    const struct mu_doc_element *from;
+    struct mu_doc_element *new;
+    struct mu_errbuf err = {0};
+    struct mu_doc *doc;
+
+    if (mu_doc_parse(told->xml, &doc, &err) < 0) {
+        return mu_tool_fail_errbuf(edit->tool, told->name, &err);
+    }
+    from = mu_doc_first_named(mu_doc_root(doc), "configuration");
+    if (!from || !old) {
+        mu_doc_free(doc);
+        return mu_tool_fail(edit->tool,
+                            "revision %s contains no "
+                            "configuration; choose another revision",
+                            told->name);
+    }
+    new = mu_doc_make_copy(edit->doc, from);
+    mu_doc_free(doc);
+    mu_doc_insert_before(mu_doc_edit(edit->doc, old), new);
+    mu_doc_remove(mu_doc_edit(edit->doc, old));
+    mu_cib_edit_keep_nodes(edit);
+    return MU_TOOL_OK;
+}
+
+static int
+undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_undone)
+{
+    json_t *answer = NULL;
+    size_t overrides = 0;
+    size_t count = 0;
+    const json_t *one;
+    size_t i;
+    int code = mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"), &answer);
+
+    *ret_undone = (struct undone){0};
+    json_array_foreach(json_object_get(answer, "revisions"), i, one)
+    {
+        const char *name = mu_field_text(one, "revision");
+
+        if (mu_text_natural_cmp(name, target->name) <= 0) {
+            break;
+        }
+        if (mu_writers_is_operator(writer_of(one))) {
+            overrides += writer_of(one) == MU_WRITER_OVERRIDE;
+            if (count++ == 0) {
+                ret_undone->newest = mu_arena_strdup(&tool->arena, name);
+            }
+        }
+    }
+    json_decref(answer);
+    ret_undone->scope = is_from_conflict(target->json)
+                            ? MU_PRESERVE_TARGET_ROLES
+                            : mu_preserve_rollback_scope(count - overrides, overrides);
+    return code;
+}
+
+/* What has changed after the operator's last revision is not the operator's to undo. */
+static int
+restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
+{
+    struct mu_errbuf err = {0};
+    struct mu_doc *base = NULL;
+    struct told newest = {0};
+    int code = undone->newest ? fetch(edit->tool, undone->newest, &newest) : MU_TOOL_OK;
+
+    if (!code && undone->newest && mu_doc_parse(newest.xml, &base, &err) < 0) {
+        code = mu_tool_fail_errbuf(edit->tool, newest.name, &err);
+    }
+    if (!code && undone->newest && !mu_text_equal_or_null(undone->newest, edit->base)) {
+        mu_tool_say(edit->tool, "the last change by an operator is %s", title(edit->tool, &newest));
+    }
+    if (!code) {
+        code = mu_declare_limit(edit, (struct mu_preserve){.base = base, .scope = undone->scope});
+    }
+    edit->source = MU_SOURCE_ROLLBACK;
+    mu_doc_free(base);
+    json_decref(newest.json);
+    return code;
+}
+
+/* Shows the way back, asks, goes. */
+static int
+go_back(struct mu_tool *tool, const struct told *told, const struct undone *undone,
+        struct mu_cib_edit *edit)
+{
+    int code = restore(edit, told);
+
+    code = code ? code : restore_limit(edit, undone);
+    if (code) {
+        return code;
+    }
+    if (!mu_cib_edit_has_changed(edit)) {
+        mu_cib_edit_report_unchanged(edit);
+        mu_tool_say(tool,
+                    "nothing to change: the declared configuration already "
+                    "matches revision %s",
+                    told->name);
+        return MU_TOOL_OK;
+    }
+    if (!tool->message) {
+        tool->message =
+            mu_text_make(&tool->arena, "rollback to revision %s", told->name);
+    }
+    if (!tool->is_dry_run && !tool->is_json) {
+        code = mu_preview_show(edit);
+        if (code) {
+            return code;
+        }
+    }
+    if (!tool->is_dry_run &&
+        !mu_tool_ask(tool,
+                     mu_text_make(&tool->arena, "Roll back to revision %s",
+                                  told->name))) {
+        return mu_tool_fail(tool,
+                            "confirmation required to roll back to "
+                            "revision %s; nothing was changed; use --yes",
+                            told->name);
+    }
+    edit->is_restore = true;
+    code = mu_cib_edit_commit(edit);
+    if (!code && !tool->is_dry_run && !edit->was_refused) {
+        mu_tool_say(tool, "rolled back to revision %s", told->name);
+    }
+    return code;
+}
+
+/* Starts again if an agent was faster, but not if another operator was. */
+static int
+roll_back(struct mu_tool *tool, const struct told *told)
+{
+    const char *first_base = NULL;
+    const char *newest = NULL;
+
+    for (unsigned i = 0; i < TRIES_COUNT_MAX; i++) {
+        struct mu_cib_edit edit;
+        struct undone undone;
+        int code = mu_cib_edit_open(tool, true, &edit);
+
+        if (code) {
+            return code;
+        }
+        code = undone_find(tool, told, &undone);
+        if (i == 0) {
+            first_base = edit.base;
+            newest = undone.newest;
+        }
+        if (!code) {
+            code = mu_text_equal_or_null(newest, undone.newest)
+                       ? go_back(tool, told, &undone, &edit)
+                       : mu_precondition_report(tool, first_base);
+        }
+        mu_cib_edit_close(&edit);
+        if (!edit.was_refused) {
+            return code;
+        }
+    }
+    return mu_precondition_report(tool, first_base);
+}
+
+/* Returns the epoch of "12", "0.12" or "0.12.3"; not positive for "-1" and "current". */
+static long long
+epoch_of(const char *revision)
+{
+    const char *dot = strchr(revision, '.');
+
+    return strtoll(dot ? dot + 1 : revision, NULL, 10);
+}
+
+int
+mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
+{
+    struct told told = {0};
+    int code;
+
+    if (tool->file) {
+        return mu_tool_usage(tool, "cannot roll back a CIB file: only a "
+                                   "running cluster keeps revisions; omit "
+                                   "--file and unset CIB_file");
+    }
+    tool->draft = NULL;
+    code = fetch(tool, argv[0], &told);
+    if (!code && mu_arguments_has(tool, "--replace-all") &&
+        epoch_of(argv[0]) > epoch_of(told.name)) {
+        code = mu_tool_fail(tool,
+                            "the values of agents in revision %s are no longer stored; omit "
+                            "--replace-all, or roll back to revision %s",
+                            argv[0], told.name);
+    }
+    if (!code) {
+        code = roll_back(tool, &told);
+    }
+    json_decref(told.json);
+    return code ? code : mu_client_settle(tool);
+}

@@ -1,0 +1,504 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Live drill plan: decides with the scheduler whether a drill can succeed, and predicts it. */
+
+#include <string.h>
+
+#include "api/fence_answers.h"
+#include "crm/edit.h"
+#include "explain/annotate.h"
+#include "model/params.h"
+#include "sched/intent.h"
+#include "show/hazard.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
+#include "tools/common/client/machines.h"
+#include "tools/common/config/cib_edit.h"
+#include "tools/common/preview/forecast.h"
+#include "tools/common/preview/job_loss.h"
+#include "tools/muster/drill/live_drill.h"
+#include "tools/muster/job/job_look.h"
+#include "whatif/downtime.h"
+#include "whatif/inject.h"
+
+#define REFUSED "cannot start the drill: "
+
+int
+mu_live_drill_check_cluster(struct mu_live_drill *drill)
+{
+    struct mu_tool *tool = drill->tool;
+    const char *conflict;
+    const json_t *one;
+    size_t i;
+    int code;
+
+    json_decref(drill->status);
+    code = mu_live_status(tool, &drill->status);
+    if (code) {
+        return code;
+    }
+    json_array_foreach(json_object_get(drill->status, "overrides"), i, one)
+    {
+        if (mu_field_text(one, "until")) {
+            return mu_tool_fail(tool,
+                                REFUSED "a temporary %s, possibly of another drill, is in effect "
+                                        "until %s; wait, or run \"%s\"",
+                                mu_field_text(one, "kind"), mu_field_text(one, "until"),
+                                mu_field_text(one, "clear"));
+        }
+    }
+    conflict = mu_admission_request(tool, &drill->admission);
+    if (conflict) {
+        return mu_tool_fail(tool, REFUSED "%s; see \"muster status\"", conflict);
+    }
+    if (!mu_field_is(drill->status, "health", "healthy")) {
+        return mu_tool_fail(tool, REFUSED "the cluster is not healthy; fix the problems that "
+                                          "\"muster status\" shows");
+    }
+    if (!mu_field_is_true(json_object_get(drill->status, "cluster"), "idle")) {
+        return mu_tool_fail(tool, REFUSED "the cluster is not idle; run \"muster wait\" first");
+    }
+    return MU_TOOL_OK;
+}
+
+/* Returns what mu_machines_ask() does, or null. */
+static json_t *
+machines_ask(struct mu_tool *tool, const struct mu_node_query *query)
+{
+    struct mu_connection *ipc;
+    json_t *machines = NULL;
+
+    if (mu_client_open(tool, &ipc) == MU_TOOL_OK) {
+        machines = mu_machines_ask(tool, ipc, query, &machines) ? NULL : machines;
+        mu_connection_close(ipc);
+    }
+    return machines;
+}
+
+static void
+versions_read(struct mu_live_drill *drill)
+{
+    json_t *machines = machines_ask(drill->tool, NULL);
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(machines, i, one)
+    {
+        const char *version = mu_field_text(json_object_get(one, "facts"), "version");
+
+        (void)json_object_set_new(drill->versions, mu_field_text(one, "node"),
+                                  version ? json_string(version) : json_null());
+    }
+    json_decref(machines);
+}
+
+/* Returns why the origin must not be fenced, or null. */
+static const char *
+fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot *snapshot)
+{
+    const json_t *cluster = json_object_get(drill->status, "cluster");
+    const struct mu_votes *votes = mu_hazard_read(cluster, &drill->tool->arena).votes;
+    struct mu_config_options options = {0};
+    json_t *machines;
+    json_t *nodes;
+    bool *lost;
+    bool works;
+
+    mu_config_options_at(snapshot->config, snapshot->now_ms, &options, NULL);
+    if (mu_field_is(cluster, "local", drill->origin)) {
+        return "the command runs on that node; run it on another node";
+    }
+    if (!options.fencing_enabled) {
+        return "fencing is disabled; omit --fence";
+    }
+    if (!mu_text_equal_or_null(options.fencing_action, "reboot")) {
+        return "fencing-action is not reboot, so the node would not return; omit --fence";
+    }
+    if (!votes) {
+        return "Corosync's votes are unknown; try again later";
+    }
+    lost = mu_arena_new(&drill->tool->arena, bool, votes->nodes_count);
+    if (mu_votes_find(votes, drill->origin) != MU_CONFIG_NONE) {
+        lost[mu_votes_find(votes, drill->origin)] = true;
+    }
+    if (!mu_votes_keep_quorum(votes, lost)) {
+        return "the other nodes would lose quorum; omit --fence";
+    }
+    machines = machines_ask(drill->tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING});
+    nodes = machines ? mu_fence_answers_judge(machines) : NULL;
+    works = mu_field_is_true(mu_field_find(nodes, "node", drill->origin), "can_be_fenced");
+    json_decref(nodes);
+    json_decref(machines);
+    return works ? NULL : "no working fence device was found; run \"muster fence check\"";
+}
+
+static void
+fencing_warn(const struct mu_live_drill *drill)
+{
+    json_t *jobs = mu_job_look_running(drill->tool);
+    json_t *losses = mu_job_loss_of(jobs, drill->origin);
+
+    mu_tool_warn(drill->tool, "a fencing cannot be withdrawn: if it fails, the node stays unclean "
+                              "until you repair the fence device or power the node off");
+    if (json_array_size(losses) > 0) {
+        mu_tool_warn(drill->tool,
+                     "the fencing kills the jobs that run on node \"%s\"; to list them, run "
+                     "\"muster simulate node-down %s\"",
+                     drill->origin, drill->origin);
+    }
+    json_decref(losses);
+    json_decref(jobs);
+}
+
+static int
+node_choose(struct mu_live_drill *drill, const json_t *node, const struct mu_forecast *now)
+{
+    bool is_fenced = mu_arguments_has(drill->tool, "--fence");
+    const char *obstacle;
+
+    drill->origin = mu_field_text(node, "name");
+    drill->method = is_fenced ? MU_LIVE_DRILL_FENCE : MU_LIVE_DRILL_STANDBY;
+    if (!mu_field_is(node, "state", "online")) {
+        return mu_tool_fail(drill->tool, REFUSED "the state of node \"%s\" is %s; expected online",
+                            drill->origin, mu_field_text(node, "state"));
+    }
+    obstacle = is_fenced ? fence_obstacle_find(drill, now->snapshot) : NULL;
+    if (is_fenced && !obstacle) {
+        fencing_warn(drill);
+    }
+    return obstacle ? mu_tool_fail(drill->tool, "cannot fence node \"%s\" for a drill: %s",
+                                   drill->origin, obstacle)
+                    : MU_TOOL_OK;
+}
+
+static int
+forecast_make(const struct mu_live_drill *drill, const struct mu_doc *cib, int phase,
+              struct mu_forecast *ret_forecast)
+{
+    struct mu_doc *changed = mu_doc_copy(cib);
+    int code = mu_live_drill_add_overrides(drill, phase, NULL, changed);
+
+    code = code ? code : mu_forecast_make(drill->tool, changed, ret_forecast);
+    ret_forecast->is_promoted = drill->is_promotable;
+    mu_doc_free(changed);
+    return code;
+}
+
+/* The target is the node that the cluster would choose after a real failure. */
+static int
+resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_doc *cib,
+                struct mu_forecast forecast)
+{
+    struct mu_tool *tool = drill->tool;
+    const struct mu_config *config = forecast.snapshot->config;
+    uint32_t index = mu_config_find_resource(config, name);
+    int code;
+
+    if (index == MU_CONFIG_NONE) {
+        return mu_error_not_found(tool, "resource or node", name, NULL, "status");
+    }
+    if (mu_arguments_has(tool, "--fence")) {
+        return mu_tool_usage(tool, "--fence requires a node, but \"%s\" is a resource", name);
+    }
+    drill->resource = config->resources[mu_config_outermost(config, index)].id;
+    drill->is_promotable = forecast.is_promoted = mu_edit_promotable(cib, drill->resource) != NULL;
+    drill->origin = mu_forecast_place(&forecast, name, false);
+    if (!drill->origin) {
+        return mu_tool_fail(tool, REFUSED "resource \"%s\" is not %s; run \"muster why %s\"", name,
+                            drill->is_promotable ? "promoted" : "running", name);
+    }
+    if (!drill->is_promotable && mu_intent_has_copies(config, index)) {
+        return mu_tool_fail(tool, REFUSED "resource \"%s\" is cloned, and has no role that fails "
+                                          "over; specify a node", name);
+    }
+    drill->method = MU_LIVE_DRILL_BAN;
+    code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &forecast);
+    drill->target = code ? NULL : mu_forecast_place(&forecast, drill->resource, true);
+    if (drill->target) {
+        drill->method = MU_LIVE_DRILL_MOVE;
+        code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &forecast);
+        if (!code && mu_forecast_is_at(&forecast, drill->resource, drill->origin, true)) {
+            drill->method = MU_LIVE_DRILL_BAN;
+        }
+    }
+    return code;
+}
+
+/* Returns {NODE: HOST} for the instances of a service; a new reference. */
+static json_t *
+nodes_list(const struct mu_forecast *forecast, const struct mu_live_drill_service *service,
+           bool is_after)
+{
+    const struct mu_snapshot *snapshot = forecast->snapshot;
+    const struct mu_plan *plan = forecast->plan;
+    const struct mu_plan_placement *all = is_after ? plan->after : plan->before;
+    uint32_t count = is_after ? plan->after_count : plan->before_count;
+    uint32_t primitive = mu_config_find_resource(snapshot->config, service->id);
+    json_t *nodes = json_object();
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (all[i].primitive == primitive && all[i].node != MU_PLAN_NONE &&
+            (service->is_promoted ? all[i].role == MU_ROLE_PROMOTED
+                                  : all[i].role > MU_ROLE_STOPPED)) {
+            uint32_t host = mu_intent_host(snapshot, all, count, &all[i]);
+
+            (void)json_object_set_new(nodes, snapshot->status->nodes[all[i].node].name,
+                                      json_string(snapshot->status->nodes[host].name));
+        }
+    }
+    return nodes;
+}
+
+static void
+service_add(struct mu_live_drill *drill, const struct mu_forecast *now, uint32_t index,
+            bool is_promoted)
+{
+    const struct mu_config *config = now->snapshot->config;
+    struct mu_live_drill_service service = {
+        .id = config->resources[index].id,
+        .top = config->resources[mu_config_outermost(config, index)].id,
+        .is_promoted = is_promoted,
+        .has_copies = !is_promoted && mu_intent_has_copies(config, index)};
+
+    service.home = nodes_list(now, &service, false);
+    service.is_tested =
+        json_object_get(service.home, drill->origin) &&
+        (!drill->resource || (!service.has_copies && strcmp(service.top, drill->resource) == 0));
+    if (json_object_size(service.home) > 0) {
+        *mu_vec_add(&drill->tool->arena, &drill->services) = service;
+    } else {
+        json_decref(service.home);
+    }
+}
+
+/* Fence devices, connections and the parts of a bundle's replicas serve no client themselves. */
+static void
+services_list(struct mu_live_drill *drill, const struct mu_forecast *now)
+{
+    const struct mu_config *config = now->snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const json_t *entry = mu_live_resource(drill->status, config->resources[i].id);
+        const char *agent = mu_field_text(entry, "agent");
+
+        if (!(agent && strncmp(agent, "stonith:", 8) == 0) &&
+            !mu_field_text(entry, "remote_node") &&
+            !(mu_field_is_true(entry, "implied") && mu_intent_has_copies(config, i))) {
+            service_add(drill, now, i, false);
+            service_add(drill, now, i, true);
+        }
+    }
+}
+
+static void
+replan(struct mu_forecast *forecast, const struct mu_snapshot *snapshot)
+{
+    forecast->snapshot = snapshot;
+    forecast->plan = mu_annotate_plan(forecast->arena, snapshot, MU_SCHED_AHEAD);
+}
+
+/* Marks the promoted roles that the failover moves, unless the configuration has decided. */
+static int
+stops_choose(struct mu_live_drill *drill, const struct mu_doc *cib)
+{
+    struct mu_forecast away = {0};
+    int code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &away);
+
+    for (size_t i = 0; i < drill->services.count && !code; i++) {
+        struct mu_live_drill_service *service = &drill->services.items[i];
+        const struct mu_params_context context = {
+            .config = away.snapshot->config,
+            .resource = mu_config_find_resource(away.snapshot->config, service->id),
+            .now_ms = away.snapshot->now_ms};
+        json_t *nodes = nodes_list(&away, service, true);
+
+        service->needs_stop = service->is_promoted &&
+                              (service->is_tested || !json_equal(nodes, service->home)) &&
+                              !mu_params_meta(&context, MU_OVERRIDE_STOP_FIRST, NULL);
+        json_decref(nodes);
+    }
+    return code;
+}
+
+/* Advances 'forecast' by one plan, because a former primary starts only in the next plan. */
+static void
+effects_predict(struct mu_live_drill *drill, struct mu_forecast *forecast, int phase)
+{
+    struct mu_arena *arena = &drill->tool->arena;
+    const struct mu_downtimes *all = mu_downtime_make(arena, forecast->snapshot, forecast->plan);
+
+    replan(forecast, mu_inject_plan(arena, forecast->snapshot, forecast->plan));
+    for (size_t i = 0; i < drill->services.count; i++) {
+        struct mu_live_drill_service *service = &drill->services.items[i];
+        struct mu_live_drill_effect *effect = &service->effects[phase];
+        uint32_t primitive = mu_config_find_resource(forecast->snapshot->config, service->id);
+        json_t *nodes = nodes_list(forecast, service, true);
+        size_t interrupted = 0;
+
+        effect->predicted = mu_live_drill_join(arena, nodes);
+        for (const struct mu_downtime *one = all->items; one != all->items + all->count; one++) {
+            if (one->primitive == primitive && one->is_promotion == service->is_promoted &&
+                (one->kind == MU_DOWNTIME_PAUSES || one->kind == MU_DOWNTIME_BEGINS) &&
+                ++interrupted == json_object_size(nodes)) {
+                effect->predicted_ms = one->end_ms - one->begin_ms;
+                effect->is_upper_bound = one->unmeasured != MU_PLAN_NONE;
+            }
+        }
+        effect->predicted_ms = *effect->predicted ? effect->predicted_ms : -1;
+        if (phase == MU_LIVE_DRILL_FAILOVER) {
+            service->is_stopping = !*effect->predicted;
+            service->is_returning = !service->has_copies && !json_equal(nodes, service->home);
+        }
+        json_decref(nodes);
+    }
+}
+
+static int
+service_check(const struct mu_live_drill *drill, const struct mu_live_drill_service *service)
+{
+    struct mu_tool *tool = drill->tool;
+    const json_t *override = mu_live_drill_find_override(drill, service->top);
+    bool is_subject = drill->resource && service->is_tested;
+
+    if (override && (is_subject || service->is_returning)) {
+        return mu_tool_fail(tool, REFUSED "a %s of resource \"%s\" is in effect; run \"%s\"",
+                            mu_field_text(override, "kind"), service->top,
+                            mu_field_text(override, "clear"));
+    }
+    if (service->is_stopping && (is_subject || !mu_arguments_has(tool, "--allow-stop"))) {
+        return mu_tool_fail(tool,
+                            REFUSED "no other node could %s resource \"%s\"; run \"muster why "
+                                    "%s\"%s",
+                            service->is_promoted ? "promote" : "run", service->id, service->id,
+                            is_subject ? "" : ", or use --allow-stop to let it stop");
+    }
+    if (service->is_tested &&
+        mu_live_has_place(service->effects[MU_LIVE_DRILL_FAILOVER].predicted, drill->origin)) {
+        return mu_tool_fail(tool,
+                            REFUSED "resource \"%s\" would not leave node \"%s\"; run \"muster why "
+                                    "%s\" to check that it is managed",
+                            service->id, drill->origin, service->id);
+    }
+    return MU_TOOL_OK;
+}
+
+static int
+services_check(const struct mu_live_drill *drill, const struct mu_config *config)
+{
+    bool has_test = false;
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; i < drill->services.count && !code; i++) {
+        const struct mu_live_drill_service *service = &drill->services.items[i];
+        const char *type = config->resources[mu_config_find_resource(config, service->id)].type;
+
+        has_test |= (service->is_tested || service->is_returning) && !service->is_stopping;
+        code = service_check(drill, service);
+        if (!code && service->is_promoted && service->is_returning &&
+            mu_text_equal_or_null(type, "pgsql")) {
+            mu_tool_warn(drill->tool,
+                         "the failback of resource \"%s\" will fail: the pgsql agent does not "
+                         "restart a former primary until you replace its data; see POSTGRESQL in "
+                         "muster-drill-live(8)", service->id);
+        }
+    }
+    if (!code && !has_test) {
+        return mu_tool_fail(drill->tool, REFUSED "no service would fail over from node \"%s\"; "
+                                                 "specify another resource or node", drill->origin);
+    }
+    return code;
+}
+
+/* The order of the nodes depends on which remote nodes have an entry in the configuration. */
+static void
+config_replace(struct mu_arena *arena, struct mu_snapshot *snapshot, const struct mu_config *config)
+{
+    struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
+    struct mu_status_node *nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*nodes));
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_config_node *node = mu_config_find_node(config, nodes[i].name);
+
+        nodes[i].config_node = node ? (uint32_t)(node - config->nodes) : MU_CONFIG_NONE;
+    }
+    status->nodes = nodes;
+    snapshot->status = status;
+    snapshot->config = config;
+}
+
+static int
+phases_predict(struct mu_live_drill *drill, const struct mu_doc *cib)
+{
+    struct mu_arena *arena = &drill->tool->arena;
+    bool is_fenced = drill->method == MU_LIVE_DRILL_FENCE;
+    struct mu_forecast away = {0};
+    struct mu_forecast back = {0};
+    struct mu_snapshot *later;
+    uint32_t origin = 0;
+    int code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &away);
+
+    if (code) {
+        return code;
+    }
+    while (strcmp(away.snapshot->status->nodes[origin].name, drill->origin) != 0) {
+        if (++origin == away.snapshot->status->nodes_count) {
+            return mu_error_no_node(drill->tool, drill->origin);
+        }
+    }
+    if (is_fenced) {
+        replan(&away, mu_inject_node_lost(arena, away.snapshot, origin));
+    }
+    effects_predict(drill, &away, MU_LIVE_DRILL_FAILOVER);
+    code = services_check(drill, away.snapshot->config);
+    code = code ? code : forecast_make(drill, cib, MU_LIVE_DRILL_FAILBACK, &back);
+    if (code) {
+        return code;
+    }
+    later = mu_inject_plan(arena, away.snapshot, away.plan);
+    later = is_fenced ? mu_inject_node_joined(arena, later, origin) : later;
+    config_replace(arena, later, back.snapshot->config);
+    replan(&back, later);
+    /* A role returns only in the plan after the one that starts its instance. */
+    effects_predict(drill, &back, MU_LIVE_DRILL_FAILBACK);
+    effects_predict(drill, &back, MU_LIVE_DRILL_FAILBACK);
+    return MU_TOOL_OK;
+}
+
+int
+mu_live_drill_plan(struct mu_live_drill *drill, const char *name)
+{
+    struct mu_tool *tool = drill->tool;
+    const json_t *nodes = json_object_get(drill->before, "nodes");
+    const json_t *node = mu_live_resource(drill->before, name)
+                             ? mu_field_find(nodes, "name", name)
+                             : mu_field_find_any_case(nodes, "name", name);
+    struct mu_forecast now = {0};
+    struct mu_cib_edit edit;
+    int code = mu_cib_edit_open(tool, true, &edit);
+
+    if (code) {
+        return code;
+    }
+    if (tool->is_partial) {
+        mu_cib_edit_close(&edit);
+        return mu_tool_fail(tool, "permission denied: a live drill requires read access to the "
+                                  "whole cluster");
+    }
+    code = mu_forecast_make(tool, edit.doc, &now);
+    if (!code) {
+        code = node ? node_choose(drill, node, &now) : resource_choose(drill, name, edit.doc, now);
+    }
+    if (!code) {
+        services_list(drill, &now);
+        code = stops_choose(drill, edit.doc);
+        code = code ? code : phases_predict(drill, edit.doc);
+    }
+    if (!code) {
+        versions_read(drill);
+    }
+    mu_cib_edit_close(&edit);
+    return code;
+}

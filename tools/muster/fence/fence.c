@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fence: could each node be fenced right now? A device that has rotted is found
+ * when it is needed, unless somebody asks before. The nodes ask; what their
+ * answers mean is judged in lib/api/fence_answers. Also lists past fencing. */
+
+#include <jansson.h>
+#include <string.h>
+
+#include "api/fence_answers.h"
+#include "base/name_ranges.h"
+#include "base/seconds.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
+#include "tools/common/client/machines.h"
+#include "tools/common/status/muster_status.h"
+#include "tools/common/status/self_fencing_text.h"
+#include "tools/muster/commands.h"
+#include "whatif/leases.h"
+
+enum { NODES_LISTED_MAX = 32, NAMES_LENGTH_MAX = 240 };
+
+static void
+print_list(const json_t *list, const char *title)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        mu_output_format("    %s%s\n", title, json_string_value(json_array_get(list, i)));
+    }
+}
+
+static void
+print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
+{
+    const char *fault = mu_field_text(way, "text");
+    const char *problem = mu_field_text(lease, "problem");
+    const char *test = mu_field_text(lease, "last_test");
+    const struct mu_leases_advice advice = mu_leases_advise_on_watchdog(
+        mu_field_text(lease, "timing"), mu_field_number(lease, "wait_ms"), arena);
+    bool is_old = !mu_field_is_true(lease, "online") && !mu_field_is(lease, "state", "unknown");
+
+    mu_output_format("  %s (lease%s): ", mu_field_text(way, "device"),
+                     is_old ? ", before the node went offline" : "");
+    if (fault) {
+        mu_output_line(fault);
+    } else {
+        mu_output_format("armed%s%s\n"
+                         "    fenced after %s; survives a network outage of %s\n",
+                         problem ? ", but cannot start resources: " : "", problem ? problem : "",
+                         mu_seconds_format(arena, mu_field_number(lease, "wait_ms")),
+                         mu_seconds_format(arena, mu_field_number(lease, "outage_ms")));
+    }
+    if (test && strstr(test, ": ")) {
+        test = strstr(test, ": ") + 2;
+    }
+    if (mu_field_text(lease, "watchdog")) {
+        mu_output_format("    watchdog %s, last test: %s\n", mu_field_text(lease, "watchdog"),
+                         test ? test : "none");
+    }
+    if (advice.text) {
+        mu_output_format("    %s\n    %s\n", advice.text, advice.remedy);
+    }
+    if (mu_field_text(lease, "witness")) {
+        mu_output_format("    witness %s\n", mu_field_text(lease, "witness"));
+    }
+    print_list(json_object_get(lease, "disks"), "disk ");
+    print_list(json_object_get(lease, "missing"), "missing: ");
+    print_list(json_object_get(lease, "silent_links"), "no lease on a link to ");
+}
+
+static void
+print_node(struct mu_arena *arena, const json_t *node)
+{
+    const json_t *way;
+    const json_t *ways = json_object_get(node, "devices");
+    size_t i;
+
+    mu_output_format("%s: %s\n", mu_field_text(node, "node"),
+                     mu_field_is_true(node, "can_be_fenced")
+                         ? "can be fenced"
+                         : "CANNOT be fenced now");
+    json_array_foreach(ways, i, way)
+    {
+        const char *text = mu_field_text(way, "text");
+
+        if (json_object_get(way, "lease")) {
+            print_lease(arena, way, json_object_get(way, "lease"));
+            continue;
+        }
+        mu_output_format("  %s (checked from %s): %s\n",
+                         mu_field_text(way, "device"), mu_field_text(way, "by"),
+                         text ? text : "ok");
+    }
+    if (json_array_size(ways) == 0) {
+        mu_output_line("  no fence device was found for this node");
+    }
+    if (mu_field_text(node, "hint")) {
+        mu_output_format("  %s\n", mu_field_text(node, "hint"));
+    }
+}
+
+/* Asks all devices; '*ret_nodes' is what mu_fence_answers_judge() returns. */
+static int
+devices_ask(struct mu_tool *tool, json_t **ret_nodes)
+{
+    json_t *machines = NULL;
+    struct mu_connection *ipc;
+    int code;
+
+    if (tool->file) {
+        return mu_error_needs_cluster(tool);
+    }
+    code = mu_client_open(tool, &ipc);
+    if (code) {
+        return code;
+    }
+    code = mu_machines_ask(tool, ipc, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING},
+                           &machines);
+    mu_connection_close(ipc);
+    if (!code) {
+        *ret_nodes = mu_fence_answers_judge(machines);
+        json_decref(machines);
+    }
+    return code;
+}
+
+/* Leaves only the nodes that were asked for. */
+static int
+nodes_pick(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
+{
+    json_t *picked = json_array();
+    int code = MU_TOOL_OK;
+
+    for (int i = 0; i < argc && !code; i++) {
+        const json_t *node = mu_field_find(*nodes, "node", argv[i]);
+
+        code = node ? MU_TOOL_OK : mu_error_no_node(tool, argv[i]);
+        (void)json_array_append_new(picked, json_deep_copy(node));
+    }
+    json_decref(*nodes);
+    *nodes = picked;
+    return code;
+}
+
+static bool
+is_good(const json_t *node)
+{
+    const json_t *way;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "devices"), i, way)
+    {
+        const json_t *lease = json_object_get(way, "lease");
+
+        if (!mu_field_is_true(way, "good") || mu_field_text(lease, "problem") ||
+            json_array_size(json_object_get(lease, "missing")) > 0 ||
+            json_array_size(json_object_get(lease, "silent_links")) > 0) {
+            return false;
+        }
+    }
+    return mu_field_is_true(node, "can_be_fenced");
+}
+
+/* Of many nodes, only those with a problem are described. */
+static void
+print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
+{
+    const char **good = mu_arena_new(&tool->arena, const char *, json_array_size(nodes) + 1);
+    size_t count = 0;
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        if (is_brief && is_good(node) && mu_field_text(node, "node")) {
+            good[count++] = mu_field_text(node, "node");
+        } else {
+            print_node(&tool->arena, node);
+        }
+    }
+    if (count > 0) {
+        mu_output_format("%s: can be fenced\n",
+                         mu_name_ranges_format(&tool->arena, good, count, NAMES_LENGTH_MAX));
+    }
+}
+
+static int
+devices_check(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *nodes = NULL;
+    const json_t *node;
+    size_t i;
+    int code = devices_ask(tool, &nodes);
+
+    if (!code && argc > 0) {
+        code = nodes_pick(tool, argc, argv, &nodes);
+    }
+    if (code) {
+        json_decref(nodes);
+        return code;
+    }
+    json_array_foreach(nodes, i, node)
+    {
+        code = is_good(node) ? code : MU_TOOL_WARNED;
+    }
+    if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
+        print_nodes(tool, nodes, argc == 0 && json_array_size(nodes) > NODES_LISTED_MAX);
+    }
+    json_decref(nodes);
+    return code;
+}
+
+int
+mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
+{
+    if (!mu_arguments_has(tool, "--watchdog")) {
+        return devices_check(tool, argc, argv);
+    }
+    if (argc != 1) {
+        return argc == 0 ? mu_error_missing(tool, "NODE")
+                         : mu_error_unexpected(tool, argv[1]);
+    }
+    return mu_muster_fence_watchdog(tool, argc, argv);
+}
+
+static void
+print_part(const json_t *row, const char *field, const char *before,
+           const char *after)
+{
+    const char *text = mu_field_text(row, field);
+
+    if (text) {
+        mu_output_format("%s%s%s", before, text, after);
+    }
+}
+
+static void
+print_fencing(const json_t *row)
+{
+    const char *target = mu_field_text(row, "target");
+
+    print_part(row, "asked", "", "  ");
+    mu_output_format("%s of %s: %s", mu_field_text(row, "action"),
+                     target ? target : "a removed node",
+                     mu_field_text(row, "state"));
+    if (mu_field_is_true(row, "by_lease")) {
+        mu_output_format(", by lease%s", mu_self_fencing_text_power(row));
+    } else {
+        print_part(row, "device",
+                   mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", "
+                                                                                  : ", device ",
+                   "");
+    }
+    print_part(row, "by", ", executed by ", "");
+    if (mu_field_number(row, "attempt") > 1) {
+        mu_output_format(", attempt %lld",
+                         (long long)mu_field_number(row, "attempt"));
+    }
+    print_part(row, "ended", ", finished ", "");
+    mu_output_line("");
+    print_part(row, "cause", "  cause: ", "\n");
+    print_part(row, "waiting_for", "  waiting for: ", "\n");
+    if (!mu_text_equal_or_null(mu_field_text(row, "reason"),
+                               mu_field_text(row, "cause"))) {
+        print_part(row, "reason", "  reason: ", "\n");
+    }
+}
+
+int
+mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
+{
+    json_t *status = NULL;
+    json_t *rows;
+    json_t *row;
+    size_t i;
+    int code = tool->file ? mu_error_needs_cluster(tool)
+                          : mu_live_status(tool, &status);
+
+    if (!code && argc > 0 && !mu_live_node(status, argv[0])) {
+        code = mu_error_no_node(tool, argv[0]);
+    }
+    if (code) {
+        json_decref(status);
+        return code;
+    }
+    rows = json_array();
+    json_array_foreach(json_object_get(status, "fencing"), i, row)
+    {
+        if (argc == 0 || mu_field_is(row, "target", argv[0])) {
+            (void)json_array_append(rows, row);
+        }
+    }
+    if (!mu_tool_answer(tool, json_pack("{s:O}", "fencing", rows))) {
+        json_array_foreach(rows, i, row)
+        {
+            print_fencing(row);
+        }
+        if (json_array_size(rows) == 0) {
+            mu_output_line("No fencing operations are recorded.");
+        }
+    }
+    json_decref(rows);
+    json_decref(status);
+    return MU_TOOL_OK;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_MUSTER_JOB_OPTIONS_H
+#define MU_TOOLS_MUSTER_JOB_OPTIONS_H
+
+/* Job options: converts the options of "muster job submit" into the fields of job-submit.
+ *
+ * No value is dropped or changed in silence: it is converted, or refused. */
+
+#include <jansson.h>
+#include <stdint.h>
+
+#include "tools/common/cli/tool.h"
+#include "tools/muster/job/job_paths.h"
+
+/* Sets the fields of 'job', except for the options that name files. Returns an exit code. */
+MU_NODISCARD int mu_job_options_read(struct mu_tool *tool, json_t *job,
+                                     struct mu_job_paths *ret_paths);
+
+/* Sets the field 'name' of 'object' to the future time that 'option' gives, if it is present.
+ * Returns an exit code. */
+MU_NODISCARD int mu_job_options_read_time(struct mu_tool *tool, const char *option, json_t *object,
+                                          const char *name);
+
+/* Reads the first 'length' bytes of 'text' as a job ID. */
+bool mu_job_options_id(const char *text, size_t length, uint64_t *ret_id);
+
+#endif /* MU_TOOLS_MUSTER_JOB_OPTIONS_H */

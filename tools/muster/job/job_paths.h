@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_MUSTER_JOB_PATHS_H
+#define MU_TOOLS_MUSTER_JOB_PATHS_H
+
+/* Job paths: resolves the files that a submission names, and reads its script.
+ *
+ * A job runs later and elsewhere, so its working directory is made absolute here. The
+ * program and the output file are relative to that directory. */
+
+#include <jansson.h>
+
+#include "tools/common/cli/tool.h"
+
+/* As the user wrote them; null: not specified. */
+struct mu_job_paths {
+    const char *program;
+    const char *script;
+    const char *directory;
+    const char *output;
+};
+
+/* Sets the fields folder, output, output_pattern and script of 'job', and puts the name of a
+ * script in front of its array "command". Returns an exit code. */
+MU_NODISCARD int mu_job_paths_put(struct mu_tool *tool, const struct mu_job_paths *paths,
+                                  json_t *job);
+
+#endif /* MU_TOOLS_MUSTER_JOB_PATHS_H */

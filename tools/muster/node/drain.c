@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Drain: empty a node, and tell what became of its work. */
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/time.h"
+#include "crm/edit.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/admission.h"
+#include "tools/common/client/live.h"
+#include "tools/muster/commands.h"
+#include "tools/muster/node/drain_role.h"
+
+enum { DEADLINE_MS = 600000 };
+
+/* What is being waited for. */
+struct drain {
+    const char *node;
+    const json_t *before; /* The status when it began. */
+    bool is_empty;
+    int64_t tasks_count;
+    struct mu_tool *tool;
+    struct mu_admission admission;
+    int64_t deadline_ms;  /* Wall clock. */
+    const char *conflict; /* The procedure that the drain waits for, or null. */
+};
+
+static int
+local_name(struct mu_tool *tool, const char **ret_node)
+{
+    json_t *status = NULL;
+    int code = mu_live_status(tool, &status);
+
+    if (!code) {
+        *ret_node = mu_arena_strdup(
+            &tool->arena,
+            mu_field_text(json_object_get(status, "cluster"), "local"));
+        if (!*ret_node) {
+            code = mu_tool_fail(tool, "the name of the local node is not known "
+                                      "yet; specify a node");
+        }
+    }
+    json_decref(status);
+    return code;
+}
+
+/* The answer is about the node and not about the revision. */
+static int
+set_standby(struct mu_tool *tool, const char *node)
+{
+    char *words[] = {mu_arena_strdup(&tool->arena, node), NULL};
+    struct mu_tool_voice voice = mu_tool_hush(tool);
+    int code;
+
+    if (tool->is_dry_run) {
+        mu_tool_speak(tool, voice);
+    }
+    tool->datum = "on";
+    code = mu_muster_node_standby(tool, 1, words); /* It reads --for. */
+    mu_tool_speak(tool, voice);
+    return code;
+}
+
+static bool
+is_on(const json_t *entry, const char *node)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(entry, "nodes"), i, one)
+    {
+        if (strcmp(json_string_value(one) ? json_string_value(one) : "",
+                   node) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Tells whether an entry is a primitive that is active on the node. */
+static bool
+is_at_work(const json_t *entry, const char *node)
+{
+    return mu_field_is(entry, "kind", "primitive") && is_on(entry, node);
+}
+
+/* Tells whether all that was on the node is where it is to be, whatever else
+ * goes on in the cluster. */
+static bool
+has_settled(const struct drain *drain, const json_t *status)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(drain->before, "resources"), i, one)
+    {
+        const json_t *now = mu_live_resource(status, mu_field_text(one, "id"));
+
+        /* Its role goes to another instance, which only an idle cluster is sure to show. */
+        if (is_at_work(one, drain->node) && mu_field_is(one, "role", "Promoted")) {
+            return false;
+        }
+        if (now && is_at_work(one, drain->node) &&
+            (mu_field_text(now, "pending") || mu_field_text(now, "reason"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The node is empty, or nothing more is going to happen. A job would wait for itself. */
+static bool
+is_enough(const json_t *status, void *context)
+{
+    struct drain *drain = context;
+    const json_t *node = mu_live_node(status, drain->node);
+    const json_t *empty = getenv("MUSTER_JOB") ? NULL : json_object_get(node, "empty");
+    const int64_t tasks_count = empty ? mu_field_number(node, "tasks") : 0;
+    bool is_idle = mu_field_is_true(json_object_get(status, "cluster"), "idle");
+
+    if (tasks_count > 0 && drain->tasks_count == 0) {
+        mu_tool_say(drain->tool, "waiting for the job tasks on node \"%s\"; restartable tasks are "
+                                 "stopped after 5 min, or after half of --deadline", drain->node);
+    }
+    drain->tasks_count = tasks_count;
+    drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
+    return mu_field_is_true(node, "standby") && tasks_count == 0 &&
+           (is_idle || (drain->is_empty && has_settled(drain, status)));
+}
+
+/* The standby of a node that is not online disrupts nothing. */
+static bool
+is_admitted(const json_t *status, void *context)
+{
+    struct drain *drain = context;
+    const json_t *node = mu_live_node(status, drain->node);
+    const bool was_waiting = drain->conflict != NULL;
+
+    drain->admission.node = mu_arena_strdup(&drain->tool->arena, mu_field_text(node, "name"));
+    drain->admission.duration_ms = drain->deadline_ms - mu_tool_now_ms();
+    drain->conflict =
+        mu_field_is_true(node, "online") ? mu_admission_request(drain->tool, &drain->admission) : NULL;
+    if (drain->conflict && !was_waiting) {
+        mu_tool_say(drain->tool, "waiting: %s", drain->conflict);
+    }
+    return !drain->conflict;
+}
+
+/* Tells where the promoted role of the instance 'id' has gone. */
+static void
+report_role(struct mu_tool *tool, const char *id, const json_t *after)
+{
+    const char *primitive = mu_arena_strndup(&tool->arena, id, strcspn(id, ":"));
+    bool is_found = false;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(after, "resources"), i, one)
+    {
+        const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
+
+        if (node && mu_field_is(one, "role", "Promoted") &&
+            mu_text_is_instance(mu_field_text(one, "id"), primitive)) {
+            mu_output_format("  %s is promoted on %s\n", primitive, node);
+            is_found = true;
+        }
+    }
+    if (!is_found) {
+        mu_output_format("  %s is not promoted on any node; run \"muster why %s\"\n", primitive,
+                         primitive);
+    }
+}
+
+/* Tells what became of one resource; returns 1 when it is still there. */
+static int
+report_one(struct mu_tool *tool, const struct drain *drain,
+           const json_t *entry, const json_t *after, json_t *answer)
+{
+    const char *id = mu_field_text(entry, "id");
+    const json_t *now = mu_live_resource(after, id);
+    const char *places = id ? mu_live_places(tool, after, id) : "";
+    const char *reason = id ? mu_live_reason(after, id) : NULL;
+    bool is_left = now && is_on(now, drain->node);
+    bool is_managed = !now || mu_field_is_true(now, "managed");
+
+    if (is_left && !is_managed) {
+        reason = "it is unmanaged or in maintenance";
+    }
+    (void)json_array_append_new(
+        answer, json_pack("{s:s, s:s, s:b, s:s?}", "id", id ? id : "",
+                          "places", places, "left_behind", is_left ? 1 : 0,
+                          "reason", reason));
+    if (tool->is_json || tool->is_quiet) {
+        return is_left ? 1 : 0;
+    }
+    if (is_left) {
+        mu_output_format("  %s is still on the node%s%s\n", id,
+                         reason ? ": " : "", reason ? reason : "");
+    } else if (id && mu_field_is(entry, "role", "Promoted")) {
+        report_role(tool, id, after);
+    } else if (*places) {
+        mu_output_format("  %s is running on %s\n", id, places);
+    } else {
+        /* The text of a problem would repeat the state. */
+        reason = mu_field_text(now, "reason") ? mu_field_text(now, "reason") : reason;
+        mu_output_format("  %s is stopped%s%s\n", id, reason ? ": " : "",
+                         reason ? reason : "");
+    }
+    return is_left ? 1 : 0;
+}
+
+static int
+report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
+       const json_t *after, const char *span)
+{
+    json_t *resources = json_array();
+    const json_t *one;
+    unsigned left = 0;
+    size_t i;
+
+    json_array_foreach(json_object_get(before, "resources"), i, one)
+    {
+        if (is_at_work(one, drain->node)) {
+            left += (unsigned)report_one(tool, drain, one, after, resources);
+        }
+    }
+    (void)mu_tool_answer(tool, json_pack("{s:s, s:b, s:O}", "node", drain->node,
+                                         "empty", drain->is_empty ? 1 : 0,
+                                         "resources", resources));
+    json_decref(resources);
+    if (drain->is_empty) {
+        mu_tool_say(tool,
+                    "%s drained in %s; to bring it back, run \"muster "
+                    "node online %s\"",
+                    drain->node, span, drain->node);
+        return MU_TOOL_OK;
+    }
+    if (left == 0 && drain->tasks_count > 0) {
+        return mu_tool_fail(tool,
+                            "cannot drain node \"%s\": job tasks are still running after %s; the "
+                            "node stays in standby; wait, or see \"muster job list\" and cancel them",
+                            drain->node, span);
+    }
+    return mu_tool_fail(tool,
+                        "cannot drain node \"%s\": %u of its resources did not "
+                        "move within %s; the node stays in standby; to cancel, "
+                        "run \"muster node drain %s --undo\"",
+                        drain->node, left, span, drain->node);
+}
+
+int
+mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
+{
+    struct drain drain = {.tool = tool, .admission.kind = MU_PROCEDURE_DRAIN};
+    int64_t wait_ms = mu_arguments_number(tool, "--deadline", DEADLINE_MS);
+    int64_t began_ms = mu_tool_now_ms();
+    json_t *before = NULL;
+    json_t *after = NULL;
+    bool is_done;
+    int code;
+
+    if (argc > 1 || (argc == 1 && argv[0][0] == '-')) {
+        return mu_error_unexpected(tool, argv[argc > 1 ? 1 : 0]);
+    }
+    if (mu_arguments_has(tool, "--undo")) {
+        if (mu_arguments_has(tool, "--for") || mu_arguments_has(tool, "--deadline")) {
+            mu_tool_warn(tool, "options \"--for\" and \"--deadline\" have no effect with "
+                               "--undo; to wait, use --wait");
+        }
+        tool->datum = "off";
+        return mu_muster_node_standby(tool, argc, argv);
+    }
+    drain.node = argc == 1 ? argv[0] : NULL;
+    code = drain.node ? MU_TOOL_OK : local_name(tool, &drain.node);
+    if (code || tool->is_dry_run) {
+        return code ? code : set_standby(tool, drain.node);
+    }
+    drain.deadline_ms = began_ms + wait_ms;
+    code = mu_live_wait(tool, wait_ms, is_admitted, &drain, &before, &is_done);
+    if (!code && !is_done) {
+        code = mu_tool_fail(tool, "cannot drain node \"%s\": %s; try again later, or run \"muster "
+                                  "node standby %s\", which does not wait",
+                            drain.node, drain.conflict, drain.node);
+    }
+    if (!code && !mu_live_node(before, drain.node)) {
+        code = mu_error_no_node(tool, drain.node);
+    }
+    drain.before = before;
+    if (!code) {
+        mu_drain_role_mark_all(tool, drain.node, before);
+        code = set_standby(tool, drain.node);
+    }
+    if (!code) {
+        code = mu_live_wait(tool, drain.admission.duration_ms, is_enough, &drain, &after, &is_done);
+    }
+    mu_admission_release(tool, &drain.admission, MU_PROCEDURE_FINISH);
+    if (!code) {
+        char took[MU_TIME_SIZE];
+
+        mu_time_span(mu_tool_now_ms() - began_ms, took);
+        code = report(tool, &drain, before, after, took);
+    }
+    json_decref(before);
+    json_decref(after);
+    return code;
+}

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Operation: the operations of a resource, and traces of them. */
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/time.h"
+#include "base/value.h"
+#include "crm/operation.h"
+#include "crm/values.h"
+#include "model/names.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/cli/table.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/muster/commands.h"
+
+static json_t *
+number_build(const struct mu_doc_element *element, const char *name)
+{
+    const char *text = mu_doc_get(element, name);
+    int64_t number;
+
+    return text && mu_text_parse_int64(text, &number) == 0
+               ? json_integer(number)
+               : json_null();
+}
+
+static json_t *
+operation_build(const struct mu_doc_element *op,
+                const struct mu_doc_element *node)
+{
+    return json_pack("{s:s?, s:s?, s:s?, s:o, s:o}", "resource",
+                     mu_doc_get(mu_doc_parent(op), "id"), "node",
+                     node ? mu_doc_get(node, "uname") : NULL, "operation",
+                     mu_doc_get(op, "operation"), "interval_ms",
+                     number_build(op, "interval"), "rc",
+                     number_build(op, "rc-code"));
+}
+
+/* "1 (error): port 80 is in use". */
+static const char *
+result_text(struct mu_arena *arena, const struct mu_doc_element *op)
+{
+    const char *reason = mu_doc_get(op, "exit-reason");
+    int64_t rc = mu_value_number(mu_doc_get(op, "rc-code"), -1);
+    bool has_reason = reason && *reason;
+
+    if (mu_text_equal_or_null(mu_doc_get(op, "op-status"), "-1") || rc < 0) {
+        return "pending";
+    }
+    return mu_text_make(arena, "%d (%s)%s%s", (int)rc,
+                        mu_value_number(mu_doc_get(op, "op-status"), -1) == MU_OP_STATUS_TIMEOUT
+                            ? "timed out"
+                            : mu_names_rc((int32_t)rc),
+                        has_reason ? ": " : "", has_reason ? reason : "");
+}
+
+static void
+row_add(struct mu_table *table, const struct mu_doc_element *op,
+        const struct mu_doc_element *node)
+{
+    struct mu_arena *arena = table->arena;
+    int64_t interval_ms = mu_value_number(mu_doc_get(op, "interval"), -1);
+    int64_t changed_s = mu_value_number(mu_doc_get(op, "last-rc-change"), -1);
+    char changed[MU_TIME_SIZE] = "";
+
+    if (table->rows.count == 0) {
+        *mu_table_add(table) = (struct mu_table_row){
+            .is_heading = true,
+            .cells = {{.text = "Resource"}, {.text = "Node"}, {.text = "Operation"},
+                      {.text = "Interval"}, {.text = "Since"}, {.text = "Result"}}};
+    }
+    if (changed_s > 0 && changed_s < INT64_MAX / 1000) {
+        mu_time_format(changed_s * 1000, changed);
+    }
+    *mu_table_add(table) = (struct mu_table_row){
+        .cells = {{.text = mu_doc_get(mu_doc_parent(op), "id")},
+                  {.text = node ? mu_doc_get(node, "uname") : NULL},
+                  {.text = mu_doc_get(op, "operation")},
+                  {.text = interval_ms > 0
+                               ? mu_text_make(arena, "%.10g s", (double)interval_ms / 1000)
+                               : "-"},
+                  {.text = *changed ? mu_text_make(arena, "%.19sZ", changed) : NULL},
+                  {.text = result_text(arena, op)}}};
+}
+
+int
+mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
+{
+    struct mu_table table = {.arena = &tool->arena,
+                             .columns_count = 6,
+                             .dispensable = 6,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
+    const struct mu_doc_element *root;
+    struct mu_text_buffer text;
+    struct mu_cib_edit edit;
+    json_t *operations;
+    size_t count = 0;
+    int code;
+
+    code = mu_cib_edit_open(tool, true, &edit);
+    if (code) {
+        return code;
+    }
+    mu_snapshot_warn_hidden(tool);
+    operations = json_array();
+    root = mu_doc_root(edit.doc);
+    for (const struct mu_doc_element *one = root; one;
+         one = mu_doc_walk(one, root)) {
+        const struct mu_doc_element *resource = mu_doc_parent(one);
+        const struct mu_doc_element *node = resource;
+
+        if (!mu_doc_is(one, "lrm_rsc_op")) {
+            continue;
+        }
+        while (node && !mu_doc_is(node, "node_state")) {
+            node = mu_doc_parent(node);
+        }
+        if ((argc > 0 && strcmp(mu_doc_get(resource, "id"), argv[0]) != 0) ||
+            (argc > 1 && node && mu_doc_get(node, "uname") &&
+             strcmp(mu_doc_get(node, "uname"), argv[1]) != 0)) {
+            continue;
+        }
+        count++;
+        if (tool->is_json) {
+            (void)json_array_append_new(operations, operation_build(one, node));
+        } else {
+            row_add(&table, one, node);
+        }
+    }
+    if (table.rows.count > 0) {
+        mu_text_buffer_init(&text, &tool->arena);
+        mu_table_write(&table, &text);
+        mu_output_print(text.data);
+    }
+    mu_cib_edit_close(&edit);
+    if (count == 0 && argc > 0) {
+        json_decref(operations);
+        return mu_tool_fail(tool, "resource \"%s\": %s", argv[0],
+                            tool->is_status_hidden
+                                ? "your roles hide its operation history"
+                                : "no operations are recorded");
+    }
+    (void)mu_tool_answer(tool, json_pack("{s:o}", "operations", operations));
+    return MU_TOOL_OK;
+}
+
+static int
+change(struct mu_cib_edit *edit, void *context)
+{
+    struct mu_report report;
+    int error;
+
+    mu_report_init(&report, &edit->tool->arena);
+    error = mu_operation_trace(edit->doc, context, &report);
+    mu_diagnostic_report(edit->tool, NULL, "", &report, error != 0);
+    return error ? MU_TOOL_FAILED : MU_TOOL_OK;
+}
+
+/* RESOURCE [OPERATION] [INTERVAL] [/FOLDER] */
+int
+mu_muster_operation_trace(struct mu_tool *tool, int argc, char **argv)
+{
+    struct mu_operation_trace wanted = {.id = argv[0],
+                                        .is_on = tool->datum != NULL};
+    int64_t interval_ms;
+
+    for (int i = 1; i < argc; i++) {
+        if (argv[i][0] == '/') {
+            wanted.folder = argv[i];
+        } else if (isdigit((unsigned char)argv[i][0]) ||
+                   mu_text_parse_user_duration(argv[i], &interval_ms) == 0) {
+            wanted.interval =
+                mu_values_convert(&tool->arena, "op", "interval", argv[i]);
+        } else if (!wanted.name) {
+            wanted.name = argv[i];
+        } else {
+            return mu_tool_usage(tool,
+                                 "unexpected argument \"%s\": expected an "
+                                 "interval or a directory",
+                                 argv[i]);
+        }
+    }
+    if (mu_text_equal_or_null(wanted.name, "probe")) {
+        wanted.name = "monitor";
+        wanted.interval = wanted.interval ? wanted.interval : "0";
+    }
+    return mu_cib_edit_run(tool, change, &wanted);
+}

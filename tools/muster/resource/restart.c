@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Restart: an intention with an end, as a move is. The resource is kept
+ * stopped by a set of its own, and the cluster takes that back as soon as the
+ * resource has stopped; nobody has to be there to start it again. */
+
+#include <string.h>
+
+#include "base/time.h"
+#include "crm/edit.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/timespec.h"
+#include "tools/common/client/live.h"
+#include "tools/common/preview/forecast.h"
+#include "tools/muster/commands.h"
+
+enum {
+    RESTART_LIMIT_MS = 3600000, /* It ends after that in any case. */
+    RESTART_WAIT_MS = 600000,   /* So long it is followed. */
+    SETTLE_WAIT_MS = 20000,     /* So long it may still be starting. */
+};
+
+struct restart {
+    char **ids;
+    int count;
+    const char *until;
+};
+
+/* Refuses to restart what does not run, or would not be stopped. */
+static int
+check(struct mu_tool *tool, const char *id, bool is_running, bool would_stop)
+{
+    if (!is_running && !mu_muster_is_crm(tool)) {
+        return mu_tool_fail(tool,
+                            "cannot restart resource \"%s\": it is not "
+                            "running; run \"muster resource start %s\", or if it has failed, "
+                            "\"muster resource cleanup %s\"",
+                            id, id, id);
+    }
+    return would_stop ? MU_TOOL_OK
+                      : mu_tool_fail(tool,
+                                     "cannot restart resource \"%s\": it is "
+                                     "unmanaged, in maintenance or blocked; "
+                                     "run \"muster why %s\"",
+                                     id, id);
+}
+
+static int
+check_by_plan(struct mu_cib_edit *edit, const struct restart *restart,
+              const struct mu_forecast *before)
+{
+    struct mu_forecast after;
+    int code = mu_forecast_make(edit->tool, edit->doc, &after);
+
+    for (int i = 0; i < restart->count && !code; i++) {
+        const char *id = restart->ids[i];
+
+        code = check(edit->tool, id, mu_forecast_place(before, id, false),
+                     !mu_forecast_place(&after, id, true));
+    }
+    return code;
+}
+
+/* A plan for a partial CIB might not show that a resource runs. */
+static int
+check_by_status(struct mu_tool *tool, const struct restart *restart)
+{
+    json_t *status;
+    int code = mu_live_status(tool, &status);
+
+    for (int i = 0; i < restart->count && !code; i++) {
+        bool is_running = false;
+        bool would_stop = true;
+        const json_t *one;
+        size_t k;
+
+        json_array_foreach(json_object_get(status, "resources"), k, one)
+        {
+            if (mu_live_is_below(status, one, restart->ids[i]) &&
+                json_array_size(json_object_get(one, "nodes")) > 0) {
+                is_running = true;
+                would_stop &= !json_is_false(json_object_get(one, "managed")) &&
+                              !mu_field_is_true(one, "blocked");
+            }
+        }
+        code = check(tool, restart->ids[i], is_running, would_stop);
+    }
+    json_decref(status);
+    return code;
+}
+
+static int
+change(struct mu_cib_edit *edit, void *context)
+{
+    const struct restart *restart = context;
+    struct mu_forecast before = {0};
+    struct mu_report report;
+    int code = edit->tool->is_status_hidden
+                   ? MU_TOOL_OK
+                   : mu_forecast_make(edit->tool, edit->doc, &before);
+
+    mu_report_init(&report, &edit->tool->arena);
+    for (int i = 0; i < restart->count && !code; i++) {
+        const struct mu_edit_timed timed = {.kind = MU_EDIT_TIMED_RESTART,
+                                            .resource = restart->ids[i],
+                                            .until = restart->until};
+
+        /* In crmsh, a restart ends with a start, whatever the state was before. */
+        if ((mu_muster_is_crm(edit->tool) && before.plan &&
+             !mu_forecast_place(&before, timed.resource, false) &&
+             mu_edit_target_role(edit->doc, timed.resource, "Started", &report)) ||
+            mu_edit_timed(edit->doc, &timed, &report)) {
+            code = MU_TOOL_FAILED;
+        }
+    }
+    mu_diagnostic_report(edit->tool, NULL, "", &report, code != 0);
+    if (code) {
+        return code;
+    }
+    edit->reverts_to = before.snapshot ? before.snapshot->config : NULL;
+    return edit->tool->is_partial ? check_by_status(edit->tool, restart)
+                                  : check_by_plan(edit, restart, &before);
+}
+
+static bool
+runs_as_wanted(const json_t *status, const char *id)
+{
+    bool is_active = false;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "resources"), i, one)
+    {
+        if (!mu_live_is_below(status, one, id)) {
+            continue;
+        }
+        if (mu_field_text(one, "reason") || mu_field_text(one, "pending")) {
+            return false;
+        }
+        is_active =
+            is_active || json_array_size(json_object_get(one, "nodes")) > 0;
+    }
+    return is_active;
+}
+
+/* All run again, or nothing more is going to happen. */
+static bool
+is_enough(const json_t *status, void *context)
+{
+    const struct restart *restart = context;
+    bool is_idle = mu_field_is_true(json_object_get(status, "cluster"), "idle");
+
+    for (int i = 0; i < restart->count; i++) {
+        if (mu_live_is_intended(status, "restart", restart->ids[i]) ||
+            (!is_idle && !runs_as_wanted(status, restart->ids[i]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int
+follow(struct mu_tool *tool, struct restart *restart)
+{
+    int64_t began_ms = mu_tool_now_ms();
+    json_t *status;
+    json_t *answer = json_array();
+    bool is_done;
+    int code = mu_live_wait(
+        tool,
+        tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)RESTART_WAIT_MS,
+        is_enough, restart, &status, &is_done);
+
+    for (int i = 0; i < restart->count && status; i++) {
+        const char *id = restart->ids[i];
+        const char *places = mu_live_places(tool, status, id);
+        const char *reason = mu_live_reason(status, id);
+        bool is_well = is_done && runs_as_wanted(status, id);
+        char span[MU_TIME_SIZE];
+
+        (void)json_array_append_new(
+            answer, json_pack("{s:s, s:b, s:s}", "resource", id, "restarted",
+                              is_well ? 1 : 0, "places", places));
+        mu_time_span(mu_tool_now_ms() - began_ms, span);
+        if (is_well) {
+            mu_tool_say(tool, "%s restarted on %s in %s", id, places, span);
+        } else if (!is_done) {
+            code = mu_tool_fail(tool,
+                                "timed out waiting for resource \"%s\" to "
+                                "restart; the restart continues in the "
+                                "background; run \"muster status\"",
+                                id);
+        } else {
+            code =
+                mu_tool_fail(tool,
+                             "resource \"%s\" did not restart "
+                             "successfully%s%s; run \"muster why %s\"",
+                             id, reason ? ": " : "", reason ? reason : "", id);
+        }
+    }
+    if (status) {
+        (void)mu_tool_answer(tool, json_incref(answer));
+    }
+    json_decref(answer);
+    json_decref(status);
+    return code;
+}
+
+/* What is just being started cannot be stopped in the same plan, and would be
+ * refused: lets it come up first. */
+static int
+settle(struct mu_tool *tool, struct restart *restart)
+{
+    json_t *status = NULL;
+    bool is_done;
+    int code = mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, &status,
+                            &is_done);
+
+    json_decref(status);
+    return code;
+}
+
+int
+mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
+{
+    struct restart restart = {.ids = argv, .count = argc};
+    struct mu_tool_voice voice;
+    int code;
+
+    if (tool->file || tool->draft) {
+        return mu_tool_usage(tool, "cannot restart resources in a CIB file or "
+                                   "while there are uncommitted changes: a "
+                                   "restart acts on the running cluster");
+    }
+    restart.until = mu_moment_text(tool, mu_tool_now_ms() + RESTART_LIMIT_MS);
+    if (tool->is_dry_run) {
+        return mu_cib_edit_run_seeing(tool, change, &restart);
+    }
+    /* One answer at the end, about the restart and not about the revision. */
+    voice = mu_tool_hush(tool);
+    code = settle(tool, &restart);
+    if (!code) {
+        code = mu_cib_edit_run_seeing(tool, change, &restart);
+    }
+    mu_tool_speak(tool, voice);
+    return code ? code : follow(tool, &restart);
+}
