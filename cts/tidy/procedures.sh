@@ -19,7 +19,7 @@ restrict() {
 }
 
 restrict '\<mu_(update_step|update_review|balance_step|balance_step_compute)\(' \
-    'lib/procedure/|lib/whatif/balance_auto|tools/common/load_preview' 'call mu_procedure_step()'
+    'lib/procedure/|lib/whatif/balance_auto|tools/common/preview/load_preview' 'call mu_procedure_step()'
 restrict '\<mu_procedure_step\(' 'lib/procedure/|daemon/services/procedure_runner' \
     'one adapter drives all procedures'
 restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
