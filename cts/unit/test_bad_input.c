@@ -34,7 +34,7 @@ setup(void)
     mu_text_buffer_init(&rest, &arena);
     mu_text_buffer_init(&properties, &arena);
     mu_text_buffer_init(&status, &arena);
-    err = (struct mu_errbuf){{0}, 0, 0};
+    err = (struct mu_errbuf){0};
     plan = NULL;
 }
 
