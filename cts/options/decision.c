@@ -53,7 +53,7 @@ balance_print(void)
     (void)printf("%u moves are proposed\n", mu_balance_decide(&world.arena, &input)->moves_count);
     step = mu_balance_step(&world.arena, &input, 0);
     if (step.action == MU_BALANCE_MOVE) {
-        (void)printf("%s moves to %s\n", step.move->members, step.move->to.node);
+        (void)printf("%s moves to %s\n", step.move->members[0], step.move->to.node);
     }
 }
 
