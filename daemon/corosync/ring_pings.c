@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/array.h"
 #include "base/text.h"
 
 enum {
@@ -74,12 +75,7 @@ peer_answers(cmap_handle_t stats, const struct mu_ring_pings_peer *peer,
 static bool
 has_node(const struct mu_event_ring *ring, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < ring->ring_nodes_count; i++) {
-        if (ring->ring_nodes[i] == node_id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, ring->ring_nodes, ring->ring_nodes_count, *node == node_id);
 }
 
 void

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
+
 static int
 member_cmp(const void *a, const void *b)
 {
@@ -116,11 +118,6 @@ bool
 mu_ring_view_has(const struct mu_ring_view *view, uint32_t node_id,
                  uint32_t pid)
 {
-    for (uint32_t i = 0; i < view->members_count; i++) {
-        if (view->members[i].node_id == node_id &&
-            view->members[i].pid == pid) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(member, view->members, view->members_count,
+                  member->node_id == node_id && member->pid == pid);
 }

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
@@ -594,10 +595,5 @@ device_register(struct mu_exec *exec, const char *id, bool is_registered)
 static bool
 device_is_registered(const struct mu_exec *exec, const char *id)
 {
-    for (uint32_t i = 0; i < exec->devices_count; i++) {
-        if (strcmp(exec->devices[i], id) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(device, exec->devices, exec->devices_count, strcmp(*device, id) == 0);
 }

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/link/fault.h"
@@ -56,18 +57,7 @@ static void link_connect(struct link *link);
 static size_t
 link_position(const struct mu_transport *transport, uint64_t id)
 {
-    size_t low = 0;
-
-    for (size_t high = transport->count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-
-        if (transport->links[middle]->id < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(link, transport->links, transport->count, (*link)->id < id);
 }
 
 static struct link *

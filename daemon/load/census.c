@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "daemon/load/owner.h"
 #include "sys/cgroup.h"
@@ -116,10 +117,7 @@ processes_list(struct count *count)
         }
     }
     (void)closedir(entries);
-    if (next->processes.count > 0) {
-        qsort(next->processes.items, next->processes.count, sizeof(*next->processes.items),
-              process_compare);
-    }
+    MU_SORT(next->processes.items, next->processes.count, process_compare);
     return true;
 }
 

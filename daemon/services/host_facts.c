@@ -15,6 +15,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "daemon/exec/agent_unit.h"
@@ -109,12 +110,8 @@ is_local_bridge(const char *name)
 {
     static const char *const prefixes[] = {"cni-podman", "podman", "docker", "virbr"};
 
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
-        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(prefix, prefixes, MU_COUNT(prefixes),
+                  strncmp(name, *prefix, strlen(*prefix)) == 0);
 }
 
 /* Addresses that anybody could want to reach. */

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/digest.h"
 #include "base/limits.h"
 #include "base/text.h"
@@ -393,9 +394,7 @@ mu_store_record_list(int folder, char (**ret_names)[MU_STORE_REVISION_SIZE])
                              entry->d_name);
     }
     (void)closedir(dir);
-    if (count > 0) {
-        qsort(names, count, sizeof(*names), name_cmp);
-    }
+    MU_SORT(names, count, name_cmp);
     *ret_names = names;
     return (int)count;
 }

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/field.h"
 #include "base/limits.h"
 #include "base/text.h"
@@ -167,12 +168,7 @@ ignores_stay(const char *verb)
     static const char *const verbs[] = {"why",  "audit",   "clear",   "start",
                                         "stop", "cleanup", "standby", "online"};
 
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
-        if (strcmp(verbs[i], verb) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, verbs, MU_COUNT(verbs), strcmp(*item, verb) == 0);
 }
 
 static bool

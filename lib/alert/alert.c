@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/index.h"
 #include "base/panic.h"
 #include "base/rows.h"
@@ -298,30 +299,17 @@ look_at_attributes(struct look *look)
 static struct mu_alert_seen_run *
 run_find(struct mu_alert_seen *seen, const struct mu_state_history *row)
 {
-    for (uint32_t i = 0; i < seen->runs_count; i++) {
-        struct mu_alert_seen_run *run = &seen->runs[i];
-
-        if (run->interval_ms == row->op.interval_ms &&
-            strcmp(run->resource, row->op.resource) == 0 &&
-            (row->op.interval_ms == 0 || strcmp(run->op_name, row->op.name) == 0)) {
-            return run;
-        }
-    }
-    return NULL;
+    return MU_FIND(run, seen->runs, seen->runs_count,
+                   run->interval_ms == row->op.interval_ms &&
+                       strcmp(run->resource, row->op.resource) == 0 &&
+                       (row->op.interval_ms == 0 || strcmp(run->op_name, row->op.name) == 0));
 }
 
 /* Forgets how operations of a resource ended: it is another one now. */
 static void
 runs_forget(struct mu_alert_seen *seen, const char *resource)
 {
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < seen->runs_count; i++) {
-        if (strcmp(seen->runs[i].resource, resource) != 0) {
-            seen->runs[kept++] = seen->runs[i];
-        }
-    }
-    seen->runs_count = kept;
+    MU_KEEP_IF(run, seen->runs, seen->runs_count, strcmp(run->resource, resource) != 0);
 }
 
 static void
@@ -524,12 +512,7 @@ compare_down(struct look *look, const struct mu_alert_stand *stand)
 static const struct mu_alert_seen_vacant *
 seen_vacant(const struct mu_alert_seen *seen, const char *resource)
 {
-    for (uint32_t i = 0; i < seen->vacant_count; i++) {
-        if (strcmp(seen->vacant[i].resource, resource) == 0) {
-            return &seen->vacant[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(item, seen->vacant, seen->vacant_count, strcmp(item->resource, resource) == 0);
 }
 
 static void

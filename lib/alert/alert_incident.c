@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/index.h"
 #include "base/name_ranges.h"
 #include "base/panic.h"
@@ -430,12 +431,8 @@ find_resets(struct update *update)
 static bool
 is_unresolved(const struct mu_alert_stand *stand, const char *resource)
 {
-    for (uint32_t i = 0; i < stand->unresolved_count; i++) {
-        if (mu_text_is_instance(resource, stand->unresolved[i])) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, stand->unresolved, stand->unresolved_count,
+                  mu_text_is_instance(resource, *item));
 }
 
 static bool
@@ -443,15 +440,9 @@ is_down(const struct update *update, const char *resource)
 {
     const struct mu_alert_incidents *all = update->incidents;
 
-    for (uint32_t i = 0; i < all->faults_count; i++) {
-        const struct mu_alert_fault *one = &all->faults[i];
-
-        if (one->type == MU_ALERT_FAULT_SERVICE && one->cleared.ms == INT64_MAX &&
-            mu_text_is_instance(resource, one->subject)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(one, all->faults, all->faults_count,
+                  one->type == MU_ALERT_FAULT_SERVICE && one->cleared.ms == INT64_MAX &&
+                      mu_text_is_instance(resource, one->subject));
 }
 
 /* A lost node is back when it takes part again; a failure is over when its resource is
@@ -775,7 +766,6 @@ static void
 end_incidents(struct update *update)
 {
     struct mu_alert_incidents *all = update->incidents;
-    uint32_t kept = 0;
 
     for (uint32_t i = 0; i < all->faults_count;) {
         if (*all->faults[i].summary && is_over(update, &all->faults[i])) {
@@ -786,15 +776,9 @@ end_incidents(struct update *update)
         }
     }
     /* If one of the other faults returns, it is a new incident. */
-    for (uint32_t i = 0; i < all->faults_count; i++) {
-        const struct mu_alert_fault *one = &all->faults[i];
-
-        if (*one->summary || !*one->incident || one->type == MU_ALERT_FAULT_RESET ||
-            !mu_instant_is_due(gone_at(one), update->input->now)) {
-            all->faults[kept++] = *one;
-        }
-    }
-    all->faults_count = kept;
+    MU_KEEP_IF(one, all->faults, all->faults_count,
+               *one->summary || !*one->incident || one->type == MU_ALERT_FAULT_RESET ||
+                   !mu_instant_is_due(gone_at(one), update->input->now));
 }
 
 /* Without alerts nothing is tracked, so that the first alert reports what lasts. */
@@ -865,15 +849,9 @@ is_first_waiting(const struct update *update, const char *awaited)
     const struct mu_state *state = update->input->state;
     const char *list = mu_text_make(update->scratch, ", %s,", awaited);
 
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-
-        if (mu_state_is_voter(node) && node->id < update->input->node_id &&
-            !strstr(list, mu_text_make(update->scratch, ", %s,", node->name))) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(node, state->nodes, state->nodes_count,
+                   mu_state_is_voter(node) && node->id < update->input->node_id &&
+                       !strstr(list, mu_text_make(update->scratch, ", %s,", node->name)));
 }
 
 struct mu_alert_events

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "alert/alert_remote.h"
+#include "base/array.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -63,12 +64,8 @@ is_wanted(const struct mu_config_alert *alert, const struct mu_alert_event *even
         alert->attributes_count == 0) {
         return alert->kinds[event->kind];
     }
-    for (uint32_t i = 0; i < alert->attributes_count; i++) {
-        if (strcmp(alert->attributes[i], event->attribute) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(attribute, alert->attributes, alert->attributes_count,
+                  strcmp(*attribute, event->attribute) == 0);
 }
 
 static void
@@ -413,14 +410,7 @@ mu_alert_queue_test(struct mu_alert_queue *book, const struct mu_state *state,
 void
 mu_alert_queue_remove(struct mu_alert_queue *book, uint64_t number)
 {
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < book->runs_count; i++) {
-        if (book->runs[i].number != number) {
-            book->runs[kept++] = book->runs[i];
-        }
-    }
-    book->runs_count = kept;
+    MU_KEEP_IF(run, book->runs, book->runs_count, run->number != number);
 }
 
 /* ---- As bytes ------------------------------------------------------------- */

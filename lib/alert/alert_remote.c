@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/vec.h"
 
 struct look {
@@ -16,12 +17,7 @@ struct look {
 static bool
 is_selected(const struct mu_config *config, enum mu_alert_kind kind)
 {
-    for (uint32_t i = 0; i < config->alerts_count; i++) {
-        if (config->alerts[i].kinds[kind]) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(alert, config->alerts, config->alerts_count, alert->kinds[kind]);
 }
 
 /* A failure stands in two slots. A probe is an event only if it fails. */

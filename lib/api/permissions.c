@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "doc/doc_child.h"
+#include "doc/doc_query.h"
 #include "model/acl_override.h"
 #include "model/names.h"
 
@@ -105,7 +106,7 @@ histories_collect(struct evaluation *work, const struct mu_doc_element *status)
 {
     mu_index_init(&work->histories, work->scratch);
     mu_index_init(&work->guarded, work->scratch);
-    for (const struct mu_doc_element *one = status; one; one = mu_doc_walk(one, status)) {
+    MU_DOC_FOREACH_IN_TREE (one, status) {
         const char *id = mu_doc_is(one, "lrm_resource") ? mu_doc_get(one, "id") : NULL;
 
         if (id) {
@@ -139,7 +140,7 @@ resources_probe(struct evaluation *work, const struct mu_doc_element *status)
     struct mu_doc_element *resources = section_get(work, "resources");
 
     histories_collect(work, status);
-    for (struct mu_doc_element *one = resources; one; one = mu_doc_walk(one, resources)) {
+    MU_DOC_FOREACH_IN_TREE (one, resources) {
         const char *id = mu_doc_get(one, "id");
 
         if (!mu_names_is_among(mu_doc_name(one), "primitive group clone master bundle") ||
@@ -181,12 +182,11 @@ nodes_probe(struct evaluation *work, const struct mu_doc_element *status)
 {
     struct mu_doc_element *nodes = section_get(work, "nodes");
 
-    for (struct mu_doc_element *one = mu_doc_first(nodes); one; one = mu_doc_next(one)) {
+    MU_DOC_FOREACH (one, nodes) {
         node_probe(work, one, false);
     }
     /* A remote node is in the section only once it has an attribute. */
-    for (const struct mu_doc_element *one = status ? mu_doc_first(status) : NULL; one;
-         one = mu_doc_next(one)) {
+    MU_DOC_FOREACH (one, status) {
         const char *name = mu_doc_get(one, "uname");
 
         if (name && !mu_doc_first_with(nodes, "node", "uname", name)) {
@@ -237,8 +237,7 @@ acls_evaluate(struct evaluation *work)
                mu_acl_get(acl, probe->element, NULL) == MU_ACL_WRITE &&
                    (!probe->created || mu_acl_get(acl, probe->created, NULL) == MU_ACL_WRITE));
     }
-    for (const struct mu_doc_element *one = work->configuration; one;
-         one = mu_doc_walk(one, work->configuration)) {
+    MU_DOC_FOREACH_IN_TREE (one, work->configuration) {
         if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE) {
             is_any_writable = true;
         } else {

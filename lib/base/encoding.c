@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 
 enum {
@@ -230,12 +231,7 @@ is_among(const char *name, const char *const *names)
 static bool
 is_ascii(struct mu_span text)
 {
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] >= 0x80) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(item, text.data, text.size, *item >= 0x80);
 }
 
 /* Obeys the declaration of an XML document. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "doc/doc_query.h"
 #include "model/names.h"
 
 static void
@@ -13,8 +14,7 @@ options_check(struct mu_report *report, const struct mu_doc_element *set,
     static const char *const known[] = {"enabled", "events", "min-severity",
                                         "timeout", "timestamp-format"};
 
-    for (const struct mu_doc_element *pair = mu_doc_first_named(set, "nvpair");
-         pair; pair = mu_doc_next_named(pair, "nvpair")) {
+    MU_DOC_FOREACH_NAMED (pair, set, "nvpair") {
         const char *name = mu_doc_get(pair, "name");
         const char *nearest = NULL;
         size_t count = sizeof(known) / sizeof(known[0]);
@@ -50,9 +50,7 @@ filters_check(struct mu_report *report, const struct mu_doc_element *owner,
          "info, warning or critical"},
     };
 
-    for (const struct mu_doc_element *set =
-             mu_doc_first_named(owner, "meta_attributes");
-         set; set = mu_doc_next_named(set, "meta_attributes")) {
+    MU_DOC_FOREACH_NAMED (set, owner, "meta_attributes") {
         options_check(report, set, id);
         for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
             const struct mu_doc_element *pair =
@@ -100,9 +98,7 @@ mu_alert_check(const struct mu_doc_element *object,
             id ? id : "");
     }
     filters_check(report, object, id ? id : "");
-    for (const struct mu_doc_element *one =
-             mu_doc_first_named(object, "recipient");
-         one; one = mu_doc_next_named(one, "recipient")) {
+    MU_DOC_FOREACH_NAMED (one, object, "recipient") {
         filters_check(report, one, id ? id : "");
     }
     return report->errors_count > errors_count ? -EBADMSG : 0;

@@ -9,6 +9,7 @@
 #include "crm/grammar.h"
 #include "crm/refs.h"
 #include "crm/values.h"
+#include "doc/doc_query.h"
 
 /* Returns the set with 'id'. When the text names none, an option that another
  * set without rules holds is changed there, where it has effect. */
@@ -60,8 +61,7 @@ static void
 names_keep(struct mu_workspace *workspace, struct mu_doc_element *set,
            struct mu_doc_element *from)
 {
-    for (struct mu_doc_element *child = mu_doc_first(from); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, from) {
         const char *name =
             mu_doc_is(child, "nvpair") ? mu_doc_get(child, "name") : NULL;
         struct mu_doc_element *pair = name ? mu_values_find(set, name) : NULL;

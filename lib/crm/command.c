@@ -11,6 +11,7 @@
 #include "crm/grammar.h"
 #include "crm/refs.h"
 #include "crm/values.h"
+#include "doc/doc_query.h"
 #include "model/config.h"
 
 struct command {
@@ -152,8 +153,7 @@ group_add(struct command *command, struct mu_doc_element *group,
 static bool
 has_member(const struct mu_doc_element *container)
 {
-    for (const struct mu_doc_element *child = mu_doc_first(container); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, container) {
         if (mu_kinds_of(child) != MU_KIND_NONE) {
             return true;
         }
@@ -242,15 +242,8 @@ op_find(struct mu_doc_element *object, const char *name, const char *interval,
         mu_doc_first_named(object, "operations");
     struct mu_doc_element *found = NULL;
 
-    for (struct mu_doc_element *op = operations ? mu_doc_first(operations)
-                                                : NULL;
-         op; op = mu_doc_next(op)) {
-        const char *op_name = mu_doc_get(op, "name");
-        const char *op_interval = mu_doc_get(op, "interval");
-
-        if (op_name && strcmp(op_name, name) == 0 &&
-            (!interval ||
-             (op_interval && strcmp(op_interval, interval) == 0))) {
+    MU_DOC_FOREACH (op, operations) {
+        if (mu_doc_has(op, "name", name) && (!interval || mu_doc_has(op, "interval", interval))) {
             found = op;
             (*count)++;
         }
@@ -556,8 +549,7 @@ members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *cont
     if (!role || mu_text_casecmp(role, "Stopped") != 0) {
         return;
     }
-    for (struct mu_doc_element *child = mu_doc_first(container); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, container) {
         const char *id = mu_doc_get(child, "id");
         struct mu_doc_element *set;
         struct mu_doc_element *pair;

@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "crm/grammar.h"
 #include "crm/kinds.h"
 #include "crm/lexer.h"
 #include "crm/workspace.h"
+#include "doc/doc_query.h"
 
 /* Returns a copy with members as place holders, behind everything else in a
  * group or clone, and without the sets that say nothing. */
@@ -22,8 +24,7 @@ normal_form(struct mu_doc *doc, const struct mu_doc_element *object)
                    mu_doc_attribute_value(object, i));
     }
     for (unsigned pass = 0; pass < 2; pass++) {
-        for (const struct mu_doc_element *child = mu_doc_first(object); child;
-             child = mu_doc_next(child)) {
+        MU_DOC_FOREACH (child, object) {
             bool is_member = mu_kinds_of(child) != MU_KIND_NONE;
             const char *id = mu_doc_get(child, "id");
 
@@ -124,16 +125,10 @@ is_default(const struct mu_doc_element *element, unsigned index)
         {"resource_set", "require-all", "true"},
     };
 
-    for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
-        if (mu_doc_is(element, defaults[i].tag) &&
-            strcmp(mu_doc_attribute_name(element, index), defaults[i].name) ==
-                0 &&
-            strcmp(mu_doc_attribute_value(element, index), defaults[i].value) ==
-                0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, defaults, MU_COUNT(defaults),
+                  mu_doc_is(element, item->tag) &&
+                      strcmp(mu_doc_attribute_name(element, index), item->name) == 0 &&
+                      strcmp(mu_doc_attribute_value(element, index), item->value) == 0);
 }
 
 /* Their attribute "id" says what they refer to. */

@@ -13,6 +13,7 @@
 #include "crm/refs.h"
 #include "crm/select.h"
 #include "crm/values.h"
+#include "doc/doc_query.h"
 
 enum { PROMPT_WORDS_MAX = 6 }; /* In front of what was typed. */
 
@@ -323,8 +324,7 @@ static void
 members_index(struct entries *entries, const struct mu_doc_element *container,
               uint32_t position)
 {
-    for (const struct mu_doc_element *child = mu_doc_first(container); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, container) {
         const char *id = mu_doc_is(child, MU_GRAMMAR_MEMBER)
                              ? mu_doc_get(child, "id")
                              : NULL;

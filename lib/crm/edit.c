@@ -10,6 +10,7 @@
 #include "crm/edit_private.h"
 #include "crm/refs.h"
 #include "crm/values.h"
+#include "doc/doc_query.h"
 
 /* Where a new attribute goes: the ids of its set and of itself. */
 struct place {
@@ -48,8 +49,7 @@ pair_find(struct mu_doc_element *object, const char *tag, const char *name)
 {
     struct mu_doc_element *found = NULL;
 
-    for (struct mu_doc_element *set = mu_doc_first(object); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, object) {
         struct mu_doc_element *pair =
             mu_doc_is(set, tag) && !mu_doc_first_named(set, "rule")
                 ? mu_values_find(set, name)
@@ -106,7 +106,7 @@ rivals_remove(struct mu_edit *edit, struct mu_doc_element *container,
                            : strcmp(meta->name, "is-managed") == 0 ? "maintenance"
                                                                    : NULL;
 
-    for (struct mu_doc_element *one = container; one; one = mu_doc_walk(one, container)) {
+    MU_DOC_FOREACH_IN_TREE (one, container) {
         const char *id = mu_doc_get(one, "id");
         /* A member's protection ends only with consent. */
         bool may_conflict =
@@ -236,8 +236,7 @@ mu_edit_meta(struct mu_doc *cib, const char *id, const struct mu_edit_meta *meta
     }
     object = mu_workspace_find(&edit.workspace, id);
     if (mu_doc_is(object, "tag")) {
-        for (struct mu_doc_element *child = mu_doc_first(object); child;
-             child = mu_doc_next(child)) {
+        MU_DOC_FOREACH (child, object) {
             const char *member = mu_doc_get(child, "id");
             struct mu_doc_element *resource =
                 member ? mu_workspace_resource(&edit.workspace, member) : NULL;
@@ -452,9 +451,7 @@ mu_edit_get_in(const struct mu_doc_element *object, enum mu_edit_set set, const 
     const char *value = NULL;
 
     for (; child; child = mu_doc_next_named(child, set_tag(set))) {
-        const struct mu_doc_element *pair = mu_doc_first_named(child, "nvpair");
-
-        for (; pair; pair = mu_doc_next_named(pair, "nvpair")) {
+        MU_DOC_FOREACH_NAMED (pair, child, "nvpair") {
             const char *pair_name = mu_doc_get(pair, "name");
 
             if (pair_name && strcmp(pair_name, name) == 0) {
@@ -475,7 +472,7 @@ mu_edit_get_of_node(const struct mu_doc *cib, const char *uname, enum mu_edit_se
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
 
-    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+    MU_DOC_FOREACH_IN_TREE (one, root) {
         if (mu_doc_is(one, "node") && mu_text_equal_or_null(mu_doc_get(one, "uname"), uname)) {
             return mu_edit_get_in(one, set, name);
         }
@@ -489,13 +486,13 @@ mu_edit_get(const struct mu_doc *cib, const char *name_of_object,
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
 
-    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+    MU_DOC_FOREACH_IN_TREE (one, root) {
         if (mu_kinds_is_resource(mu_kinds_of(one)) &&
             mu_text_equal_or_null(mu_doc_get(one, "id"), name_of_object)) {
             return mu_edit_get_in(one, set, name);
         }
     }
-    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+    MU_DOC_FOREACH_IN_TREE (one, root) {
         const char *own = mu_doc_get(one, mu_doc_is(one, "node") ? "uname" : "id");
         const char *value =
             mu_text_equal_or_null(own, name_of_object) ? mu_edit_get_in(one, set, name) : NULL;

@@ -2,6 +2,7 @@
 #include "crm/graft.h"
 
 #include "base/text.h"
+#include "doc/doc_query.h"
 
 void
 mu_graft_remove(const struct mu_graft *graft, const struct mu_cib_entry *entry)
@@ -68,7 +69,7 @@ copy_insert(struct mu_workspace *workspace, struct mu_doc_element *parent,
 {
     struct mu_doc_element *next = NULL;
 
-    for (struct mu_doc_element *one = copy; one; one = mu_doc_walk(one, copy)) {
+    MU_DOC_FOREACH_IN_TREE (one, copy) {
         id_claim(workspace, one);
     }
     while (!next && (original = mu_doc_next(original))) {

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "crm/acl_paths.h"
 #include "crm/grammar.h"
+#include "doc/doc_query.h"
 
 /* The target of the fencing levels being read. */
 struct fencing_target {
@@ -62,8 +63,7 @@ level_add(struct mu_grammar *grammar, struct mu_doc_element *topology,
     struct mu_doc_element *level;
     unsigned index = 1;
 
-    for (const struct mu_doc_element *other = mu_doc_first(topology); other;
-         other = mu_doc_next(other)) {
+    MU_DOC_FOREACH (other, topology) {
         const char *value;
         const char *name;
 
@@ -101,8 +101,7 @@ nodes_add(struct mu_grammar *grammar, struct mu_doc_element *topology)
             : NULL;
 
     grammar->position = statement->words_count;
-    for (const struct mu_doc_element *node = nodes ? mu_doc_first(nodes) : NULL;
-         node; node = mu_doc_next(node)) {
+    MU_DOC_FOREACH (node, nodes) {
         struct fencing_target each = {.attribute = "target"};
 
         each.value = mu_doc_get(node, "uname");

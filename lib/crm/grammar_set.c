@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "crm/grammar.h"
+#include "doc/doc_query.h"
 #include "model/option.h"
 
 int
@@ -373,8 +374,7 @@ mu_grammar_property(struct mu_grammar *grammar, struct mu_doc_element *set)
         mu_grammar_say(grammar, set, name, mu_doc_attribute_value(read, i),
                        mu_doc_origin(read, name));
     }
-    for (struct mu_doc_element *pair = mu_doc_first(read); pair;
-         pair = mu_doc_next(pair)) {
+    MU_DOC_FOREACH (pair, read) {
         const char *value = mu_doc_get(pair, "value");
 
         if (!mu_doc_is(pair, "nvpair") || mu_doc_get(pair, "id-ref") ||

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/encoding.h"
 #include "base/limits.h"
 #include "base/text.h"
@@ -260,13 +261,8 @@ is_glued(const struct source *source, const struct line *line)
         }
         size++;
     }
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (size == strlen(words[i]) &&
-            memcmp(line->begin, words[i], size) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(word, words, MU_COUNT(words),
+                  size == strlen(*word) && memcmp(line->begin, *word, size) == 0);
 }
 
 static int

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "base/value.h"
+#include "doc/doc_query.h"
 #include "load/level.h"
 
 static bool
@@ -36,7 +37,7 @@ beats_stickiness(const struct mu_doc_element *location, int64_t score)
     while (mu_doc_parent(top)) {
         top = mu_doc_parent(top);
     }
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+    MU_DOC_FOREACH_IN_TREE (one, top) {
         if (mu_text_equal_or_null(mu_doc_get(one, "name"), "resource-stickiness") &&
             score_read(mu_doc_get(one, "value")) >= score) {
             return false;
@@ -102,7 +103,7 @@ pause_check(const struct mu_doc_element *pair, const char *id, struct mu_report 
 void
 mu_load_check(const struct mu_doc_element *object, const char *subject, struct mu_report *report)
 {
-    for (const struct mu_doc_element *one = object; one; one = mu_doc_walk(one, object)) {
+    MU_DOC_FOREACH_IN_TREE (one, object) {
         const char *name = mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute") : NULL;
         const char *fault =
             name && strncmp(name, "#load", strlen("#load")) == 0 ? fault_find(one, name) : NULL;

@@ -9,6 +9,7 @@
 #include "base/value.h"
 #include "crm/edit_private.h"
 #include "doc/doc_child.h"
+#include "doc/doc_query.h"
 
 /* Those that run once when the cluster wants them. */
 static const char *const once[] = {
@@ -90,7 +91,6 @@ is_meant(const struct mu_doc_element *op,
          const struct mu_operation_trace *trace)
 {
     const char *name = mu_doc_get(op, "name");
-    const char *interval = mu_doc_get(op, "interval");
     int64_t wanted_ms;
     int64_t found_ms;
 
@@ -99,7 +99,7 @@ is_meant(const struct mu_doc_element *op,
     }
     return !trace->interval ||
            (mu_text_parse_duration(trace->interval, &wanted_ms) == 0 &&
-            mu_text_parse_duration(interval ? interval : "0", &found_ms) == 0 &&
+            mu_text_parse_duration(mu_doc_get_or(op, "interval", "0"), &found_ms) == 0 &&
             wanted_ms == found_ms);
 }
 
@@ -140,8 +140,7 @@ ops_trace(struct mu_edit *edit, struct mu_doc_element *operations,
 {
     size_t count = 0;
 
-    for (struct mu_doc_element *op = mu_doc_first(operations); op;
-         op = mu_doc_next(op)) {
+    MU_DOC_FOREACH (op, operations) {
         if (!mu_doc_is(op, "op") || !is_meant(op, trace)) {
             continue;
         }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "crm/crm.h"
 #include "crm/graft.h"
+#include "doc/doc_query.h"
 #include "model/names.h"
 
 struct versions {
@@ -73,7 +74,7 @@ finding_add(struct merge *merge, enum mu_preserve_outcome outcome, const struct 
 static bool
 contains_promotable(const struct mu_doc_element *top)
 {
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+    MU_DOC_FOREACH_IN_TREE (one, top) {
         const char *value = mu_doc_get(one, "value");
         bool is_on = false;
 
@@ -115,8 +116,7 @@ missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *
     if (mu_cib_entry_is_resource(entry->holder)) {
         return mu_cib_entry_find_holder(other, entry->holder) ? NULL : entry->holder;
     }
-    for (const struct mu_doc_element *one = entry->element; one;
-         one = mu_doc_walk(one, entry->element)) {
+    MU_DOC_FOREACH_IN_TREE (one, entry->element) {
         for (size_t i = 0; i < sizeof(references) / sizeof(references[0]); i++) {
             const char *id = mu_doc_get(one, references[i]);
             const struct mu_doc_element *resource = mu_cib_entry_find_resource(own, id);
@@ -135,7 +135,7 @@ loses_member(const struct merge *merge, const struct mu_doc_element *top)
 {
     const struct mu_doc_element *holder = top ? mu_cib_entry_find_holder(merge->proposed, top) : NULL;
 
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+    MU_DOC_FOREACH_IN_TREE (one, top) {
         const struct mu_doc_element *member =
             mu_doc_is(one, "primitive") ? mu_cib_entry_find_holder(merge->proposed, one) : NULL;
         const struct mu_doc_element *above = member;

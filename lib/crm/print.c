@@ -7,6 +7,7 @@
 #include "crm/compare.h"
 #include "crm/lexer.h"
 #include "doc/doc.h"
+#include "doc/doc_query.h"
 
 /* Comments are whole lines of their own in front of the head. Other tools
  * write them without '#' and over several lines. */
@@ -87,8 +88,7 @@ node_print(struct mu_print *print, const struct mu_doc_element *node)
     }
     mu_print_line(print, line.data);
     description_print(print, node);
-    for (const struct mu_doc_element *set = mu_doc_first(node); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, node) {
         if (mu_doc_name(set)) {
             section_print(print, set,
                           mu_doc_is(set, "utilization") ? "utilization"
@@ -103,12 +103,11 @@ op_print(struct mu_print *print, const struct mu_doc_element *op,
          const char *prefix)
 {
     const char *name = mu_doc_get(op, "name");
-    const char *interval = mu_doc_get(op, "interval");
     const char *id = mu_doc_get(op, "id");
-    const char *usual = mu_print_usual_id(
-        print, op,
-        mu_text_make(print->arena, "%s-%s-%s", prefix ? prefix : "",
-                     name ? name : "", interval ? interval : "0"));
+    const char *usual =
+        mu_print_usual_id(print, op,
+                          mu_text_make(print->arena, "%s-%s-%s", prefix ? prefix : "",
+                                       name ? name : "", mu_doc_get_or(op, "interval", "0")));
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, print->arena);
@@ -124,8 +123,7 @@ op_print(struct mu_print *print, const struct mu_doc_element *op,
         }
     }
     mu_print_line(print, line.data);
-    for (const struct mu_doc_element *set = mu_doc_first(op); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, op) {
         if (mu_doc_name(set)) {
             section_print(print, set,
                           mu_doc_is(set, "meta_attributes") ? "op_meta"
@@ -153,8 +151,7 @@ operations_print(struct mu_print *print,
                       mu_text_make(print->arena, "operations $id=%s", id));
         prefix = id;
     }
-    for (const struct mu_doc_element *op = mu_doc_first(operations); op;
-         op = mu_doc_next(op)) {
+    MU_DOC_FOREACH (op, operations) {
         if (mu_doc_name(op)) {
             op_print(print, op, prefix);
         }
@@ -187,8 +184,7 @@ primitive_print(struct mu_print *print, const struct mu_doc_element *primitive)
     }
     mu_print_line(print, line.data);
     description_print(print, primitive);
-    for (const struct mu_doc_element *child = mu_doc_first(primitive); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, primitive) {
         if (mu_doc_is(child, "operations")) {
             operations_print(print, child, id);
         } else if (mu_doc_is(child, "instance_attributes")) {
@@ -219,8 +215,7 @@ bundle_print(struct mu_print *print, const struct mu_doc_element *bundle)
 
     mu_print_line(print, mu_text_make(print->arena, "bundle %s", id ? id : ""));
     description_print(print, bundle);
-    for (const struct mu_doc_element *child = mu_doc_first(bundle); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, bundle) {
         struct mu_text_buffer line;
 
         if (mu_doc_is(child, "meta_attributes")) {
@@ -230,15 +225,12 @@ bundle_print(struct mu_print *print, const struct mu_doc_element *bundle)
         mu_text_buffer_init(&line, print->arena);
         mu_text_buffer_add(&line, "%s", mu_doc_name(child));
         if (mu_doc_is(child, "primitive")) {
-            const char *member = mu_doc_get(child, "id");
-
-            mu_text_buffer_add(&line, " %s", member ? member : "");
+            mu_text_buffer_add(&line, " %s", mu_doc_get_or(child, "id", ""));
             mu_print_line(print, line.data);
             continue;
         }
         attributes_append(print, child, &line);
-        for (const struct mu_doc_element *mapping = mu_doc_first(child);
-             mapping; mapping = mu_doc_next(mapping)) {
+        MU_DOC_FOREACH (mapping, child) {
             if (mu_doc_name(mapping)) {
                 mu_text_buffer_add(&line, " %s", mu_doc_name(mapping));
                 attributes_append(print, mapping, &line);
@@ -257,18 +249,14 @@ container_print(struct mu_print *print, const struct mu_doc_element *container,
 
     mu_text_buffer_init(&line, print->arena);
     mu_text_buffer_add(&line, "%s %s", keyword, id ? id : "");
-    for (const struct mu_doc_element *child = mu_doc_first(container); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, container) {
         if (mu_kinds_of(child) != MU_KIND_NONE) {
-            const char *member = mu_doc_get(child, "id");
-
-            mu_text_buffer_add(&line, " %s", member ? member : "");
+            mu_text_buffer_add(&line, " %s", mu_doc_get_or(child, "id", ""));
         }
     }
     mu_print_line(print, line.data);
     description_print(print, container);
-    for (const struct mu_doc_element *child = mu_doc_first(container); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, container) {
         if (mu_doc_is(child, "meta_attributes")) {
             section_print(print, child, "meta", id);
         } else if (mu_doc_is(child, "instance_attributes")) {
@@ -280,13 +268,11 @@ container_print(struct mu_print *print, const struct mu_doc_element *container,
 static void
 tag_print(struct mu_print *print, const struct mu_doc_element *tag)
 {
-    const char *id = mu_doc_get(tag, "id");
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, print->arena);
-    mu_text_buffer_add(&line, "tag %s", id ? id : "");
-    for (const struct mu_doc_element *child = mu_doc_first(tag); child;
-         child = mu_doc_next(child)) {
+    mu_text_buffer_add(&line, "tag %s", mu_doc_get_or(tag, "id", ""));
+    MU_DOC_FOREACH (child, tag) {
         const char *reference = mu_doc_get(child, "id");
 
         if (reference) {
@@ -317,8 +303,7 @@ options_print(struct mu_print *print, const struct mu_doc_element *set,
         mu_text_buffer_add(&line, " %s:", score);
     }
     mu_print_line(print, line.data);
-    for (const struct mu_doc_element *child = mu_doc_first(set); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, set) {
         struct mu_text_buffer part;
 
         mu_text_buffer_init(&part, print->arena);
@@ -426,8 +411,7 @@ has_comment(const struct mu_doc_element *element)
 static bool
 has_inner_comment(const struct mu_doc_element *object)
 {
-    for (const struct mu_doc_element *part = mu_doc_first(object); part;
-         part = mu_doc_next(part)) {
+    MU_DOC_FOREACH (part, object) {
         const struct mu_doc_element *element =
             mu_kinds_of(part) == MU_KIND_NONE ? part : NULL;
 

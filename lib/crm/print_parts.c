@@ -8,6 +8,7 @@
 #include "crm/acl_paths.h"
 #include "crm/lexer.h"
 #include "crm/print.h"
+#include "doc/doc_query.h"
 
 void
 mu_print_line(struct mu_print *print, const char *line)
@@ -40,8 +41,7 @@ mu_print_set(const struct mu_print *print, const struct mu_doc_element *set,
     if (score) {
         mu_text_buffer_add(line, " %s:", score);
     }
-    for (const struct mu_doc_element *child = mu_doc_first(set); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, set) {
         if (mu_doc_is(child, "rule")) {
             mu_print_rule(print, child, id, line);
         } else if (mu_doc_name(child)) {
@@ -239,7 +239,6 @@ mu_print_rule(const struct mu_print *print, const struct mu_doc_element *rule,
     const char *role = mu_doc_get(rule, "role");
     const char *score = mu_doc_get(rule, "score");
     const char *attribute = mu_doc_get(rule, "score-attribute");
-    const char *operation = mu_doc_get(rule, "boolean-op");
     const char *usual = mu_print_usual_id(
         print, rule,
         mu_text_make(print->arena, "%s-rule", prefix ? prefix : ""));
@@ -261,10 +260,9 @@ mu_print_rule(const struct mu_print *print, const struct mu_doc_element *rule,
     } else if (score && strcmp(score, "INFINITY") != 0) {
         mu_text_buffer_add(line, " %s:", mu_print_score(score));
     }
-    for (const struct mu_doc_element *child = mu_doc_first(rule); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, rule) {
         if (!is_first) {
-            mu_text_buffer_add(line, " %s", operation ? operation : "and");
+            mu_text_buffer_add(line, " %s", mu_doc_get_or(rule, "boolean-op", "and"));
         }
         is_first = false;
         if (mu_doc_is(child, "date_expression")) {
@@ -291,8 +289,7 @@ set_append(const struct mu_doc_element *set, struct mu_text_buffer *line)
     } else if (!is_sequential) {
         mu_text_buffer_add(line, " (");
     }
-    for (const struct mu_doc_element *child = mu_doc_first(set); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, set) {
         const char *id = mu_doc_get(child, "id");
 
         if (id) {
@@ -316,8 +313,7 @@ sets_append(const struct mu_doc_element *constraint,
     size_t count = 0;
     bool has_bracket = false;
 
-    for (const struct mu_doc_element *set = mu_doc_first(constraint); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, constraint) {
         const char *sequential;
         const char *require_all;
 
@@ -328,8 +324,7 @@ sets_append(const struct mu_doc_element *constraint,
         require_all = mu_doc_get(set, "require-all");
         has_bracket |= (sequential && strcmp(sequential, "false") == 0) ||
                        (require_all && strcmp(require_all, "false") == 0);
-        for (const struct mu_doc_element *child = mu_doc_first(set); child;
-             child = mu_doc_next(child)) {
+        MU_DOC_FOREACH (child, set) {
             count++;
         }
     }
@@ -338,8 +333,7 @@ sets_append(const struct mu_doc_element *constraint,
         !mu_doc_is(constraint, "rsc_location")) {
         mu_text_buffer_add(line, " _rsc_set_");
     }
-    for (const struct mu_doc_element *set = mu_doc_first(constraint); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, constraint) {
         if (mu_doc_is(set, "resource_set")) {
             set_append(set, line);
         }
@@ -383,8 +377,7 @@ location_append(struct mu_print *print, const struct mu_doc_element *location,
         word_append(print, node, line);
     }
     mu_print_line(print, line->data);
-    for (const struct mu_doc_element *rule = mu_doc_first(location); rule;
-         rule = mu_doc_next(rule)) {
+    MU_DOC_FOREACH (rule, location) {
         struct mu_text_buffer text;
 
         if (!mu_doc_is(rule, "rule")) {
@@ -414,7 +407,6 @@ mu_print_constraint(struct mu_print *print,
                     const struct mu_doc_element *constraint)
 {
     enum mu_kind kind = mu_kinds_of(constraint);
-    const char *id = mu_doc_get(constraint, "id");
     const char *score = mu_doc_get(constraint, "score");
     const char *attribute = mu_doc_get(constraint, "score-attribute");
     const char *text = mu_doc_get(constraint, "kind");
@@ -422,7 +414,7 @@ mu_print_constraint(struct mu_print *print,
 
     mu_text_buffer_init(&line, print->arena);
     mu_text_buffer_add(&line, "%s %s", mu_kinds_info(kind)->keyword,
-                       id ? id : "");
+                       mu_doc_get_or(constraint, "id", ""));
     if (kind == MU_KIND_LOCATION) {
         location_append(print, constraint, &line);
         return;
@@ -479,15 +471,12 @@ mu_print_fencing(struct mu_print *print, const struct mu_doc_element *topology)
 
     mu_print_line(print, "fencing_topology");
     mu_text_buffer_init(&line, print->arena);
-    for (const struct mu_doc_element *level = mu_doc_first(topology); level;
-         level = mu_doc_next(level)) {
+    MU_DOC_FOREACH (level, topology) {
         const char *devices;
 
         if (!last || !is_same_target(last, level)) {
             const char *target = mu_doc_get(level, "target");
             const char *pattern = mu_doc_get(level, "target-pattern");
-            const char *name = mu_doc_get(level, "target-attribute");
-            const char *value = mu_doc_get(level, "target-value");
 
             if (last) {
                 mu_print_line(print, line.data);
@@ -498,8 +487,9 @@ mu_print_fencing(struct mu_print *print, const struct mu_doc_element *topology)
             } else if (pattern) {
                 mu_text_buffer_add(&line, "pattern:%s", pattern);
             } else {
-                mu_text_buffer_add(&line, "attr:%s=%s", name ? name : "",
-                                   value ? value : "");
+                mu_text_buffer_add(&line, "attr:%s=%s",
+                                   mu_doc_get_or(level, "target-attribute", ""),
+                                   mu_doc_get_or(level, "target-value", ""));
             }
         }
         devices = mu_doc_get(level, "devices");
@@ -532,14 +522,13 @@ permission_append(const struct mu_print *print,
                   const struct mu_doc_element *permission,
                   struct mu_text_buffer *line)
 {
-    const char *kind = mu_doc_get(permission, "kind");
     const char *xpath = mu_doc_get(permission, "xpath");
     const char *reference = mu_doc_get(permission, "reference");
     const char *type = mu_doc_get(permission, "object-type");
     const char *attribute = mu_doc_get(permission, "attribute");
     const char *role = mu_doc_get(mu_doc_parent(permission), "id");
 
-    mu_text_buffer_add(line, "%s", kind ? kind : "");
+    mu_text_buffer_add(line, "%s", mu_doc_get_or(permission, "kind", ""));
     if (mu_print_needs_id(print, permission,
                           number_id(print, permission, role, "", 0))) {
         mu_text_buffer_add(line, " $id=%s", mu_doc_get(permission, "id"));
@@ -566,27 +555,23 @@ permission_append(const struct mu_print *print,
 void
 mu_print_acl(struct mu_print *print, const struct mu_doc_element *object)
 {
-    const char *id = mu_doc_get(object, "id");
     const char *description = mu_doc_get(object, "description");
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, print->arena);
     mu_text_buffer_add(&line, "%s",
                        mu_kinds_info(mu_kinds_of(object))->keyword);
-    word_append(print, id ? id : "", &line);
+    word_append(print, mu_doc_get_or(object, "id", ""), &line);
     mu_print_line(print, line.data);
     if (description) {
         mu_print_line(print,
                       mu_text_make(print->arena, "description=%s",
                                    mu_lexer_quote(print->arena, description)));
     }
-    for (const struct mu_doc_element *child = mu_doc_first(object); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, object) {
         mu_text_buffer_init(&line, print->arena);
         if (mu_doc_is(child, "role")) {
-            const char *role = mu_doc_get(child, "id");
-
-            mu_text_buffer_add(&line, "%s", role ? role : "");
+            mu_text_buffer_add(&line, "%s", mu_doc_get_or(child, "id", ""));
         } else {
             permission_append(print, child, &line);
         }
@@ -599,8 +584,7 @@ select_append(const struct mu_print *print, const struct mu_doc_element *select,
               struct mu_text_buffer *line)
 {
     mu_text_buffer_add(line, "select");
-    for (const struct mu_doc_element *filter = mu_doc_first(select); filter;
-         filter = mu_doc_next(filter)) {
+    MU_DOC_FOREACH (filter, select) {
         if (strncmp(mu_doc_name(filter), "select_", 7) != 0) {
             continue;
         }
@@ -609,8 +593,7 @@ select_append(const struct mu_print *print, const struct mu_doc_element *select,
             continue;
         }
         mu_text_buffer_add(line, " {");
-        for (const struct mu_doc_element *attribute = mu_doc_first(filter);
-             attribute; attribute = mu_doc_next(attribute)) {
+        MU_DOC_FOREACH (attribute, filter) {
             const char *name = mu_doc_get(attribute, "name");
 
             if (name) {
@@ -627,7 +610,6 @@ recipient_append(const struct mu_print *print,
                  struct mu_text_buffer *line)
 {
     const char *id = mu_doc_get(recipient, "id");
-    const char *value = mu_doc_get(recipient, "value");
     const char *alert = mu_doc_get(mu_doc_parent(recipient), "id");
     bool needs_id = mu_print_needs_id(
         print, recipient, number_id(print, recipient, alert, "recipient-", 1));
@@ -640,10 +622,9 @@ recipient_append(const struct mu_print *print,
         mu_text_buffer_add(line, " $id=%s", id);
     }
     mu_text_buffer_add(line, " %s",
-                       mu_lexer_quote(print->arena, value ? value : ""));
+                       mu_lexer_quote(print->arena, mu_doc_get_or(recipient, "value", "")));
     option_append(print, recipient, "description", line);
-    for (const struct mu_doc_element *set = mu_doc_first(recipient); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, recipient) {
         if (mu_doc_name(set)) {
             mu_text_buffer_add(
                 line, " %s",
@@ -660,19 +641,17 @@ void
 mu_print_alert(struct mu_print *print, const struct mu_doc_element *alert)
 {
     const char *id = mu_doc_get(alert, "id");
-    const char *path = mu_doc_get(alert, "path");
     const char *description = mu_doc_get(alert, "description");
 
     mu_print_line(print,
                   mu_text_make(print->arena, "alert %s %s", id ? id : "",
-                               mu_lexer_quote(print->arena, path ? path : "")));
+                               mu_lexer_quote(print->arena, mu_doc_get_or(alert, "path", ""))));
     if (description) {
         mu_print_line(print,
                       mu_text_make(print->arena, "description=%s",
                                    mu_lexer_quote(print->arena, description)));
     }
-    for (const struct mu_doc_element *child = mu_doc_first(alert); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, alert) {
         struct mu_text_buffer line;
 
         mu_text_buffer_init(&line, print->arena);

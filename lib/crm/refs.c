@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "doc/doc_query.h"
 
 /* What a reference may lead to. */
 enum target {
@@ -88,8 +89,7 @@ reference_check(struct mu_workspace *workspace,
 static struct mu_doc_element *
 descendant_find(struct mu_doc_element *object, const char *tag)
 {
-    for (struct mu_doc_element *element = object; element;
-         element = mu_doc_walk(element, object)) {
+    MU_DOC_FOREACH_IN_TREE (element, object) {
         if (mu_doc_is(element, tag) && !mu_doc_get(element, "id-ref")) {
             return element;
         }
@@ -137,8 +137,7 @@ mu_refs_check(struct mu_workspace *workspace, struct mu_doc_element *object)
 {
     int result = 0;
 
-    for (struct mu_doc_element *element = object; element;
-         element = mu_doc_walk(element, object)) {
+    MU_DOC_FOREACH_IN_TREE (element, object) {
         if (element != object && mu_kinds_of(element) != MU_KIND_NONE) {
             continue; /* A member is checked as an object of its own. */
         }
@@ -163,8 +162,7 @@ references_replace(struct mu_doc_element *object, const char *from,
 {
     bool is_changed = false;
 
-    for (struct mu_doc_element *element = object; element;
-         element = mu_doc_walk(element, object)) {
+    MU_DOC_FOREACH_IN_TREE (element, object) {
         for (size_t i = 0; i < REFERENCES_COUNT; i++) {
             const char *id;
 
@@ -248,8 +246,7 @@ constraint_simplify(struct mu_workspace *workspace,
         struct mu_doc_element *next = mu_doc_next(set);
 
         if (mu_doc_is(set, "resource_set")) {
-            for (struct mu_doc_element *member = mu_doc_first(set); member;
-                 member = mu_doc_next(member)) {
+            MU_DOC_FOREACH (member, set) {
                 if (count < 2) {
                     members[count] = member;
                     sets[count] = set;
@@ -378,9 +375,8 @@ devices_rename(struct mu_workspace *workspace, const char *from, const char *to)
 {
     struct mu_doc_element *topology =
         mu_workspace_section_find(workspace, "fencing-topology");
-    struct mu_doc_element *level = topology ? mu_doc_first(topology) : NULL;
 
-    for (; level; level = mu_doc_next(level)) {
+    MU_DOC_FOREACH (level, topology) {
         const char *devices = mu_doc_get(level, "devices");
 
         if (devices) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/device.h"
 #include "model/lease.h"
 
@@ -191,8 +192,7 @@ alert_check(struct mu_report *report, const struct mu_doc_element *alert)
 {
     int result = 0;
 
-    for (const struct mu_doc_element *one = alert; one;
-         one = mu_doc_walk(one, alert)) {
+    MU_DOC_FOREACH_IN_TREE (one, alert) {
         if (mu_doc_is(one, "nvpair") &&
             mu_values_check_pair(report, one, mu_doc_origin(one, "value")) < 0) {
             result = -EBADMSG;
@@ -249,8 +249,7 @@ bundle_check(struct mu_report *report, struct mu_doc_element *bundle)
     };
     int result = 0;
 
-    for (struct mu_doc_element *element = bundle; element;
-         element = mu_doc_walk(element, bundle)) {
+    MU_DOC_FOREACH_IN_TREE (element, bundle) {
         const char *tag =
             mu_doc_is(element, "podman") || mu_doc_is(element, "rkt")
                 ? "docker"
@@ -272,8 +271,7 @@ device_check(struct mu_report *report, const struct mu_doc_element *device)
 {
     int result = 0;
 
-    for (const struct mu_doc_element *set = mu_doc_first(device); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, device) {
         const struct mu_doc_element *pair =
             mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
 
@@ -329,7 +327,6 @@ mu_values_check(struct mu_report *report, enum mu_kind kind,
                                      : MU_SCOPE_RESOURCE;
     bool has_meta = mu_kinds_is_resource(kind) || kind == MU_KIND_TEMPLATE ||
                     mu_kinds_is_options(kind);
-    const char *class_name = mu_doc_get(object, "class");
     int result = 0;
 
     if (kind == MU_KIND_BUNDLE) {
@@ -338,7 +335,7 @@ mu_values_check(struct mu_report *report, enum mu_kind kind,
     if (kind == MU_KIND_ALERT) {
         result = alert_check(report, object);
     }
-    if (class_name && strcmp(class_name, "stonith") == 0) {
+    if (mu_doc_has(object, "class", "stonith")) {
         result = device_check(report, object);
     }
     for (struct mu_doc_element *element = object; element && has_meta;
@@ -467,8 +464,7 @@ mu_values_convert_all(struct mu_arena *arena, struct mu_doc_element *object)
 {
     size_t count = 0;
 
-    for (struct mu_doc_element *element = object; element;
-         element = mu_doc_walk(element, object)) {
+    MU_DOC_FOREACH_IN_TREE (element, object) {
         bool is_pair = element != object && mu_doc_is(element, "nvpair");
         bool is_op = mu_doc_is(element, "op");
 
@@ -526,8 +522,7 @@ mu_values_downgrade(struct mu_doc_element *configuration)
         mu_doc_first_named(configuration, "crm_config");
     size_t count = 0;
 
-    for (struct mu_doc_element *element = section; element;
-         element = mu_doc_walk(element, section)) {
+    MU_DOC_FOREACH_IN_TREE (element, section) {
         if (mu_doc_is(element, "nvpair") && property_downgrade(element)) {
             count++;
         }

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -26,6 +27,7 @@
 #include "crm/values.h"
 #include "crm/verify_queue.h"
 #include "crm/workspace.h"
+#include "doc/doc_query.h"
 #include "model/config.h"
 #include "model/device.h"
 #include "model/lease.h"
@@ -68,12 +70,8 @@ is_name_wanted(const struct verify *verify, const char *name)
 static bool
 is_told(const struct mu_config *config, const char *id)
 {
-    for (uint32_t i = 0; i < config->warnings_count; i++) {
-        if (mu_text_equal_or_null(config->warnings[i].object, id)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(warning, config->warnings, config->warnings_count,
+                  mu_text_equal_or_null(warning->object, id));
 }
 
 /* A rule whose last day is over is left from long ago, or has a slip in its
@@ -308,8 +306,7 @@ sets_check(struct verify *verify, const struct mu_doc_element *object)
 {
     const char *id = mu_kinds_name_of(object);
 
-    for (const struct mu_doc_element *set = mu_doc_first(object); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, object) {
         const struct mu_doc_element *other = mu_doc_next(set);
 
         for (; other && mu_doc_name(set); other = mu_doc_next(other)) {
@@ -317,8 +314,7 @@ sets_check(struct verify *verify, const struct mu_doc_element *object)
                 !is_plain_set(other)) {
                 continue;
             }
-            for (const struct mu_doc_element *pair = mu_doc_first(set); pair;
-                 pair = mu_doc_next(pair)) {
+            MU_DOC_FOREACH (pair, set) {
                 const char *name = mu_doc_get(pair, "name");
                 const char *value = name ? mu_doc_get(pair, "value") : NULL;
                 const struct mu_doc_element *twin =
@@ -344,8 +340,7 @@ utilization_check(struct verify *verify, const struct mu_doc_element *object)
 {
     const char *id = mu_kinds_name_of(object);
 
-    for (const struct mu_doc_element *set = mu_doc_first(object); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, object) {
         const struct mu_doc_element *pair =
             mu_doc_is(set, "utilization") ? mu_doc_first(set) : NULL;
 
@@ -371,8 +366,7 @@ clone_options_check(struct verify *verify, const struct mu_doc_element *object)
     const struct mu_doc_element *set =
         mu_doc_first_named(object, "meta_attributes");
 
-    for (const struct mu_doc_element *pair = set ? mu_doc_first(set) : NULL;
-         pair; pair = mu_doc_next(pair)) {
+    MU_DOC_FOREACH (pair, set) {
         const char *name = mu_doc_get(pair, "name");
         const struct mu_option *option =
             name ? mu_option_find(MU_SCOPE_RESOURCE, name) : NULL;
@@ -421,8 +415,7 @@ node_attribute_check(struct verify *verify, const char *node,
 static void
 node_attributes_check(struct verify *verify, const struct mu_doc_element *node)
 {
-    for (const struct mu_doc_element *set = mu_doc_first(node); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, node) {
         const struct mu_doc_element *pair =
             mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
 
@@ -518,11 +511,9 @@ device_params_check(struct verify *verify,
                     const struct mu_doc_element *primitive)
 {
     const char *id = mu_doc_get(primitive, "id");
-    const char *class = mu_doc_get(primitive, "class");
 
     for (const struct mu_doc_element *set = mu_doc_first(primitive);
-         set && class && strcmp(class, "stonith") == 0;
-         set = mu_doc_next(set)) {
+         set && mu_doc_has(primitive, "class", "stonith"); set = mu_doc_next(set)) {
         for (const struct mu_doc_element *pair =
                  mu_doc_is(set, "instance_attributes") ? mu_doc_first(set)
                                                        : NULL;
@@ -591,8 +582,7 @@ parameter_get(const struct verify *verify,
     const struct mu_doc_element *source =
         template ? mu_workspace_find(&verify->workspace, template) : NULL;
 
-    for (const struct mu_doc_element *set = mu_doc_first(primitive); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, primitive) {
         const struct mu_doc_element *pair;
 
         if (!mu_doc_is(set, "instance_attributes")) {
@@ -707,8 +697,7 @@ parameters_check(struct verify *verify, const struct mu_doc_element *primitive,
             mu_report_set_name(verify->report, verify->report->count - 1, parameter->name);
         }
     }
-    for (const struct mu_doc_element *set = mu_doc_first(primitive); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, primitive) {
         const struct mu_doc_element *pair =
             mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
 
@@ -822,12 +811,10 @@ op_sets_check(struct verify *verify, const char *id,
               const struct mu_doc_element *op,
               const struct mu_verify_agent *agent)
 {
-    for (const struct mu_doc_element *set = mu_doc_first(op); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, op) {
         bool is_meta = mu_doc_is(set, "meta_attributes");
 
-        for (const struct mu_doc_element *pair = mu_doc_first(set); pair;
-             pair = mu_doc_next(pair)) {
+        MU_DOC_FOREACH (pair, set) {
             const char *name = mu_doc_get(pair, "name");
 
             if (is_meta) {
@@ -998,8 +985,7 @@ misplaced_check(struct verify *verify, const struct mu_doc_element *object)
 {
     const char *id = mu_doc_get(object, "id");
 
-    for (const struct mu_doc_element *set = mu_doc_first(object); set;
-         set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, object) {
         const struct mu_doc_element *pair =
             mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
 
@@ -1043,8 +1029,7 @@ has_node_entry(const struct verify *verify, const char *name)
     const struct mu_doc_element *nodes =
         mu_workspace_section_find(&verify->workspace, "nodes");
 
-    for (const struct mu_doc_element *node = nodes ? mu_doc_first(nodes) : NULL;
-         node; node = mu_doc_next(node)) {
+    MU_DOC_FOREACH (node, nodes) {
         const char *uname = mu_doc_get(node, "uname");
 
         if (uname && mu_text_casecmp(uname, name) == 0) {
@@ -1103,8 +1088,7 @@ expressions_check(struct verify *verify, struct mu_doc_element *constraint)
 {
     const char *id = mu_doc_get(constraint, "id");
 
-    for (struct mu_doc_element *one = constraint; one;
-         one = mu_doc_walk(one, constraint)) {
+    MU_DOC_FOREACH_IN_TREE (one, constraint) {
         const char *attribute =
             mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute") : NULL;
         const char *value = attribute ? mu_doc_get(one, "value") : NULL;
@@ -1128,8 +1112,7 @@ strength_check(struct verify *verify, struct mu_doc_element *constraint)
 {
     const char *id = mu_doc_get(constraint, "id");
 
-    for (struct mu_doc_element *one = constraint; one;
-         one = mu_doc_walk(one, constraint)) {
+    MU_DOC_FOREACH_IN_TREE (one, constraint) {
         const char *score = mu_doc_get(one, "score");
         int32_t number;
 
@@ -1211,8 +1194,7 @@ constraint_check(struct verify *verify, struct mu_doc_element *constraint)
 static void
 fencing_check(struct verify *verify, const struct mu_doc_element *topology)
 {
-    for (const struct mu_doc_element *level = mu_doc_first(topology); level;
-         level = mu_doc_next(level)) {
+    MU_DOC_FOREACH (level, topology) {
         const char *target = mu_doc_get(level, "target");
 
         if (target) {
@@ -1363,9 +1345,7 @@ property_get(const struct verify *verify, const char *name)
         mu_workspace_section_find(&verify->workspace, "crm_config");
     const char *value = NULL;
 
-    for (struct mu_doc_element *set =
-             properties ? mu_doc_first(properties) : NULL;
-         set; set = mu_doc_next(set)) {
+    MU_DOC_FOREACH (set, properties) {
         const struct mu_doc_element *pair = mu_values_find(set, name);
 
         value = pair ? mu_doc_get(pair, "value") : value;

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "doc/doc_query.h"
 #include "model/names.h"
 
 enum {
@@ -153,12 +155,7 @@ has_xml_id(const struct mu_doc_element *element)
                                          "role",   "acl_target",   "acl_group",
                                          "#member"};
 
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        if (strcmp(mu_doc_name(element), others[i]) == 0) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(other, others, MU_COUNT(others), strcmp(mu_doc_name(element), *other) == 0);
 }
 
 struct mu_doc_element *
@@ -215,9 +212,7 @@ void
 mu_workspace_enter(struct mu_workspace *workspace,
                    struct mu_doc_element *element)
 {
-    struct mu_doc_element *each = element;
-
-    for (; each; each = mu_doc_walk(each, element)) {
+    MU_DOC_FOREACH_IN_TREE (each, element) {
         const char *id = has_xml_id(each) ? mu_doc_get(each, "id") : NULL;
 
         if (id) {
@@ -230,9 +225,7 @@ void
 mu_workspace_leave(struct mu_workspace *workspace,
                    struct mu_doc_element *element)
 {
-    struct mu_doc_element *each = element;
-
-    for (; each; each = mu_doc_walk(each, element)) {
+    MU_DOC_FOREACH_IN_TREE (each, element) {
         const char *id = has_xml_id(each) ? mu_doc_get(each, "id") : NULL;
         uint32_t position =
             id ? mu_index_find(&workspace->index, id) : MU_INDEX_NONE;

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "crm/workspace.h"
+#include "doc/doc_query.h"
 
 /* How the id of a part is made from that of the nearest part above. */
 enum scheme {
@@ -60,20 +62,14 @@ static const struct part parts[] = {
 static const struct part *
 part_find(const struct mu_doc_element *element)
 {
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
-        if (strcmp(mu_doc_name(element), parts[i].tag) == 0) {
-            return &parts[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(item, parts, MU_COUNT(parts), strcmp(mu_doc_name(element), item->tag) == 0);
 }
 
 /* Claims the ids that the text gives. The depth is that of an object. */
 static int
 given_claim(struct mu_workspace *workspace, struct mu_doc_element *parent)
 {
-    for (struct mu_doc_element *child = mu_doc_first(parent); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, parent) {
         const char *id;
         int r;
 
@@ -118,8 +114,7 @@ static struct mu_doc_element *
 match_take(const struct part *part, const struct mu_doc_element *element,
            struct mu_doc_element *old)
 {
-    for (struct mu_doc_element *match = mu_doc_first(old); match;
-         match = mu_doc_next(match)) {
+    MU_DOC_FOREACH (match, old) {
         bool is_equal = mu_doc_is(match, part->tag) && !mu_doc_get(match, "id-ref") &&
                         may_match(element, match);
 
@@ -165,7 +160,6 @@ part_claim(struct mu_workspace *workspace, struct mu_doc_element *element,
     struct mu_arena *arena = workspace->arena;
     const struct part *part = part_find(element);
     const char *name = mu_doc_get(element, "name");
-    const char *interval = mu_doc_get(element, "interval");
     const char *id = NULL;
 
     mu_assert(part);
@@ -180,7 +174,7 @@ part_claim(struct mu_workspace *workspace, struct mu_doc_element *element,
         break;
     case SCHEME_OP:
         id = mu_text_make(arena, "%s-%s-%s", prefix, name ? name : "",
-                          interval ? interval : "0");
+                          mu_doc_get_or(element, "interval", "0"));
         break;
     case SCHEME_EXPRESSION:
         id = mu_text_make(arena, "%s-expression", prefix);
@@ -213,8 +207,7 @@ static void
 missing_claim(struct mu_workspace *workspace, struct mu_doc_element *parent,
               const char *prefix)
 {
-    for (struct mu_doc_element *child = mu_doc_first(parent); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, parent) {
         const char *id;
 
         if (!part_find(child)) {

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "doc/doc_private.h"
+#include "doc/doc_query.h"
 
 struct mu_doc *
 mu_doc_new(const char *name)
@@ -222,11 +223,8 @@ const struct mu_doc_element *
 const struct mu_doc_element *
 mu_doc_find(const struct mu_doc_element *top, const char *id)
 {
-    for (const struct mu_doc_element *element = top; element;
-         element = mu_doc_walk(element, top)) {
-        const char *value = mu_doc_get(element, "id");
-
-        if (value && strcmp(value, id) == 0) {
+    MU_DOC_FOREACH_IN_TREE (element, top) {
+        if (mu_doc_has(element, "id", id)) {
             return element;
         }
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "doc/doc_child.h"
@@ -9,12 +10,8 @@
 static struct mu_doc_pair *
 pair_find(const struct mu_doc_element *element, const char *name)
 {
-    for (unsigned i = 0; i < element->attributes_count; i++) {
-        if (strcmp(element->attributes[i].name, name) == 0) {
-            return &element->attributes[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(attribute, element->attributes, element->attributes_count,
+                   strcmp(attribute->name, name) == 0);
 }
 
 struct mu_doc_element *

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
+#include "doc/doc_query.h"
 
 #define COMMENT_STEP "/comment"
 
@@ -84,8 +85,7 @@ attributes_apply(struct mu_doc_element *element,
     const struct mu_doc_element *list =
         mu_doc_first_named(change, "change-list");
 
-    for (const struct mu_doc_element *one = list ? mu_doc_first(list) : NULL;
-         one; one = mu_doc_next(one)) {
+    MU_DOC_FOREACH (one, list) {
         const char *name = mu_doc_get(one, "name");
         const char *value = mu_doc_get(one, "value");
 
@@ -189,8 +189,7 @@ apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
                            "the patch with crm_diff");
         return -EBADMSG;
     }
-    for (const struct mu_doc_element *one = mu_doc_first(root); one;
-         one = mu_doc_next(one)) {
+    MU_DOC_FOREACH (one, root) {
         count++;
     }
     steps = mu_arena_new(arena, struct step, count + 1);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "doc/doc_private.h"
 
 enum {
@@ -160,10 +161,6 @@ mu_doc_pattern_find(struct mu_arena *arena, const struct mu_doc_pattern *pattern
 bool
 mu_doc_pattern_supports(const struct mu_doc *doc)
 {
-    for (size_t i = 0; i < doc->names.count; i++) {
-        if (strcmp(doc->names.items[i], "xmlns") == 0 || strchr(doc->names.items[i], ':')) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(name, doc->names.items, doc->names.count,
+                   strcmp(*name, "xmlns") == 0 || strchr(*name, ':'));
 }

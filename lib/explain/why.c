@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -88,12 +89,8 @@ mu_why_on_node(const struct mu_why *why, uint32_t node, const char *text)
 uint32_t
 mu_why_find(const struct mu_plan *plan, const char *id)
 {
-    for (uint32_t i = 0; i < plan->instances_count; i++) {
-        if (strcmp(plan->instances[i].id, id) == 0) {
-            return i;
-        }
-    }
-    return MU_PLAN_NONE;
+    return MU_FIND_INDEX(instance, plan->instances, plan->instances_count, MU_PLAN_NONE,
+                         strcmp(instance->id, id) == 0);
 }
 
 int32_t
@@ -268,12 +265,8 @@ is_unseen_remote(const struct mu_status_node *node)
 bool
 mu_why_has_unseen_remote(const struct mu_status *status)
 {
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        if (is_unseen_remote(&status->nodes[i]) && status->nodes[i].expected != MU_EXPECTED_DOWN) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, status->nodes, status->nodes_count,
+                  is_unseen_remote(node) && node->expected != MU_EXPECTED_DOWN);
 }
 
 bool
@@ -833,13 +826,8 @@ nowhere_text(const struct mu_why *why, uint32_t instance)
 static bool
 runs_after(const struct mu_why *why, uint32_t instance)
 {
-    for (uint32_t i = 0; i < why->plan->after_count; i++) {
-        if (why->plan->after[i].index == instance &&
-            why->plan->after[i].node != MU_PLAN_NONE) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, why->plan->after, why->plan->after_count,
+                  item->index == instance && item->node != MU_PLAN_NONE);
 }
 
 /* The colocation that alone keeps 'instance' from all other nodes that could

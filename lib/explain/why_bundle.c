@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/config_bundle.h"
 
@@ -54,11 +55,8 @@ mu_why_bundle_find_placed(const struct mu_why *why, uint32_t instance, bool is_i
         return MU_PLAN_NONE;
     }
     inner = is_inside ? mu_config_bundle_primitive(config, bundle) : MU_CONFIG_NONE;
-    for (uint32_t i = 0; i < why->plan->instances_count; i++) {
-        if (all[i].node != MU_PLAN_NONE && all[i].role_after >= MU_ROLE_STARTED &&
-            (inner == MU_CONFIG_NONE ? all[i].parent == instance : all[i].config == inner)) {
-            return i;
-        }
-    }
-    return MU_PLAN_NONE;
+    return MU_FIND_INDEX(
+        item, all, why->plan->instances_count, MU_PLAN_NONE,
+        item->node != MU_PLAN_NONE && item->role_after >= MU_ROLE_STARTED &&
+            (inner == MU_CONFIG_NONE ? item->parent == instance : item->config == inner));
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/lease.h"
@@ -301,17 +302,11 @@ const char *
 mu_why_wait(struct mu_why_waits *waits, uint32_t action, bool is_full)
 {
     struct found found = {.list = {.count = 0}};
-    size_t kept = 0;
 
     find(waits, action, &found);
     rest_keep(waits, &found);
-    for (size_t i = 0; i < found.list.count; i++) {
-        if (is_full || !is_step(waits, action, &found.list.items[i])) {
-            found.list.items[kept++] = found.list.items[i];
-        }
-    }
-    found.list.count = kept;
-    return kept > 0 ? list_text(waits, action, &found) : NULL;
+    MU_KEEP_IF(item, found.list.items, found.list.count, is_full || !is_step(waits, action, item));
+    return found.list.count > 0 ? list_text(waits, action, &found) : NULL;
 }
 
 const char *

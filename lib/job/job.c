@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/digest.h"
 #include "base/rows.h"
 #include "base/text.h"
@@ -30,20 +31,9 @@ mu_job_life(const char *boot_id)
 const struct mu_job *
 mu_job_table_find(const struct mu_jobs *jobs, uint64_t id)
 {
-    uint32_t low = 0;
-    uint32_t high = jobs->jobs_count;
+    uint32_t at = MU_LOWER_BOUND(job, jobs->jobs, jobs->jobs_count, job->id < id);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (jobs->jobs[middle].id < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low < jobs->jobs_count && jobs->jobs[low].id == id ? &jobs->jobs[low]
-                                                              : NULL;
+    return at < jobs->jobs_count && jobs->jobs[at].id == id ? &jobs->jobs[at] : NULL;
 }
 
 struct mu_job *

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "job/pick_private.h"
@@ -344,19 +345,9 @@ verdict_why(const struct question *question)
 static const struct mu_pick_turn *
 turn_find(const struct mu_pick *pick, uint64_t id)
 {
-    uint32_t low = 0;
-    uint32_t high = pick->turns_count;
+    uint32_t at = MU_LOWER_BOUND(turn, pick->turns, pick->turns_count, turn->job->id < id);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (pick->turns[middle].job->id < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low < pick->turns_count && pick->turns[low].job->id == id ? &pick->turns[low] : NULL;
+    return at < pick->turns_count && pick->turns[at].job->id == id ? &pick->turns[at] : NULL;
 }
 
 static const struct mu_pick *

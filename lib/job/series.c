@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/rows.h"
 #include "job/job_private.h"
 
@@ -14,19 +15,7 @@ static const int64_t CLOCK_ERROR_MS = INT64_C(3) * 60 * 60 * 1000;
 static uint32_t
 series_at(const struct mu_jobs *jobs, const char *name)
 {
-    uint32_t low = 0;
-    uint32_t high = jobs->series_count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (strcmp(jobs->series[middle].name, name) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(series, jobs->series, jobs->series_count, strcmp(series->name, name) < 0);
 }
 
 static struct mu_job_series *

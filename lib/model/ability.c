@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "base/value.h"
 #include "doc/doc.h"
+#include "doc/doc_query.h"
 
 static const struct {
     const char *name;
@@ -47,8 +49,7 @@ mu_ability_read(struct mu_span metadata, struct mu_ability *ret_ability,
         return rc;
     }
     root = mu_doc_root(doc);
-    for (const struct mu_doc_element *at = root; at;
-         at = mu_doc_walk(at, root)) {
+    MU_DOC_FOREACH_IN_TREE (at, root) {
         const char *name = mu_doc_get(at, "name");
 
         if (mu_doc_is(at, "action")) {
@@ -105,12 +106,7 @@ mu_ability_is_harmless(const char *action)
         "status", "monitor", "list",         "list-status", "metadata",
         "on",     "manpage", "validate-all", "meta-data",   "help"};
 
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (mu_text_casecmp(action, words[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(word, words, MU_COUNT(words), mu_text_casecmp(action, *word) == 0);
 }
 
 static bool

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "doc/doc.h"
+#include "doc/doc_query.h"
 
 enum { ACTIONS_COUNT = MU_ADVICE_ACTIONS_COUNT };
 
@@ -71,7 +72,7 @@ mu_advice_read(struct mu_span metadata)
         return advice;
     }
     root = mu_doc_root(doc);
-    for (const struct mu_doc_element *at = root; at; at = mu_doc_walk(at, root)) {
+    MU_DOC_FOREACH_IN_TREE (at, root) {
         int action = mu_doc_is(at, "action") ? action_find(mu_doc_get(at, "name")) : -1;
         const char *timeout = mu_doc_get(at, "timeout");
         const char *depth = mu_doc_get(at, "depth");

@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "doc/doc_match.h"
 #include "doc/doc_path.h"
+#include "doc/doc_query.h"
 #include "model/names.h"
 
 enum mark { MARK_READ = 1, MARK_WRITE = 2, MARK_DENY = 4 };
@@ -67,8 +68,7 @@ permission_add(struct mu_cib_access *access, const struct mu_doc_element *one)
 static void
 holder_add(struct mu_cib_access *access, const struct mu_doc_element *holder)
 {
-    for (const struct mu_doc_element *one = mu_doc_first(holder); one;
-         one = mu_doc_next(one)) {
+    MU_DOC_FOREACH (one, holder) {
         const char *id = mu_doc_get(one, "id");
         const struct mu_doc_element *role =
             id && mu_names_is_among(mu_doc_name(one), "role role_ref")

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/names.h"
 #include "model/option.h"
 #include "model/override.h"
@@ -15,9 +16,7 @@ enum { KEY_SHIFT = 12 };
 static const char *
 attribute_get(const struct mu_doc_element *element, const char *name)
 {
-    const char *value = mu_doc_get(element, name);
-
-    return value ? value : "";
+    return mu_doc_get_or(element, name, "");
 }
 
 static bool
@@ -145,8 +144,7 @@ set_read(struct mu_cib_entries *entries, const struct mu_doc_element *set)
         timed_set_read(entries, set);
         return;
     }
-    for (const struct mu_doc_element *pair = mu_doc_first_named(set, "nvpair"); pair;
-         pair = mu_doc_next_named(pair, "nvpair")) {
+    MU_DOC_FOREACH_NAMED (pair, set, "nvpair") {
         if (mu_doc_get(pair, "name")) {
             entry_add(entries, pair_read(pair));
         }
@@ -159,7 +157,7 @@ bans_promotion(const struct mu_doc_element *location)
     bool is_promoted = false;
     bool is_ban = false;
 
-    for (const struct mu_doc_element *one = location; one; one = mu_doc_walk(one, location)) {
+    MU_DOC_FOREACH_IN_TREE (one, location) {
         enum mu_role role;
 
         is_promoted |=
@@ -210,7 +208,7 @@ mu_cib_entry_list(struct mu_arena *arena, const struct mu_doc *doc)
     entries->configuration = top;
     mu_map_init(&entries->by_key, arena);
     mu_index_init(&entries->by_holder, arena);
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+    MU_DOC_FOREACH_IN_TREE (one, top) {
         if (is_holder(one)) {
             (void)mu_index_add(&entries->by_holder, holder_name(arena, one),
                                (uint32_t)entries->holders.count);
@@ -289,8 +287,7 @@ entry_digest(const struct mu_cib_entry *entry)
     struct mu_digest digest = {0};
 
     for (; entry; entry = entry->next) {
-        for (const struct mu_doc_element *one = entry->element; one;
-             one = mu_doc_walk(one, entry->element)) {
+        MU_DOC_FOREACH_IN_TREE (one, entry->element) {
             digest = mu_digest_join(digest, tag_digest(one, true));
             digest.low ^= one != entry->element && mu_doc_next(one); /* The shape of the tree. */
         }

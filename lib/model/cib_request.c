@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
+#include "doc/doc_query.h"
 #include "model/cib_schema.h"
 #include "model/cib_update.h"
 #include "model/cib_upgrade.h"
@@ -166,7 +167,7 @@ merge_below(const struct work *work, struct mu_doc_element *top)
 {
     const char *id = mu_doc_get(work->input, "id");
 
-    for (struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+    MU_DOC_FOREACH_IN_TREE (one, top) {
         if (mu_doc_is(one, mu_doc_name(work->input)) &&
             mu_text_equal_or_null(mu_doc_get(one, "id"), id)) {
             mu_cib_update_merge(work->doc, one, work->input);

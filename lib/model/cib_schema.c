@@ -7,6 +7,7 @@
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "doc/doc_query.h"
 #include "model/names.h"
 
 #define DIGITS  "0123456789"
@@ -205,8 +206,7 @@ children_count(struct check *check, struct slice alternative,
 {
     unsigned count = 0;
 
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, element) {
         count += word_is(check, alternative, mu_doc_name(child));
     }
     return count;
@@ -250,8 +250,7 @@ has_form(struct check *check, const struct mu_doc_element *element)
     size_t uses_count = check->uses.count;
     unsigned children = 0;
 
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, element) {
         children++;
     }
     while (*form->name && !mu_text_equal(form->name, name)) {
@@ -370,8 +369,7 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
                       "num_updates that contains <configuration> and <status>",
                       err);
     }
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
+    MU_DOC_FOREACH_IN_TREE (one, top) {
         if (!has_form(&check, one)) {
             return refuse(one,
                           "an attribute or child element is missing, unknown "

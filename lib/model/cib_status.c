@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/value.h"
@@ -181,12 +182,7 @@ is_expected(const struct reader *reader, int word)
     };
     int parent = reader->depth > 0 ? reader->words_stack[reader->depth] : -1;
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (rows[i].parent == parent && rows[i].word == word) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(row, rows, MU_COUNT(rows), row->parent == parent && row->word == word);
 }
 
 static const char *
@@ -568,9 +564,7 @@ pairs_seal(struct reader *reader, const struct mu_pair *pairs, size_t count,
     for (size_t i = 0; i < count; i++) {
         sorted[i] = &pairs[i];
     }
-    if (count > 1) {
-        qsort(sorted, count, sizeof(sorted[0]), pair_cmp);
-    }
+    MU_SORT(sorted, count, pair_cmp);
     sealed = mu_arena_new(reader->arena, struct mu_pair, count);
     for (size_t i = 0; i < count; i++) {
         if (kept > 0 && strcmp(sealed[kept - 1].name, sorted[i]->name) == 0) {
@@ -608,10 +602,7 @@ node_seal(struct reader *reader)
     node->utilization =
         pairs_seal(reader, reader->utilization.items, reader->utilization.count,
                    &node->utilization_count);
-    if (reader->resources.count > 1) {
-        qsort(reader->resources.items, reader->resources.count,
-              sizeof(reader->resources.items[0]), resource_cmp);
-    }
+    MU_SORT(reader->resources.items, reader->resources.count, resource_cmp);
     node->resources = mu_arena_copy(reader->arena, reader->resources.items,
                                     reader->resources.count *
                                         sizeof(reader->resources.items[0]));
@@ -768,10 +759,7 @@ nodes_merge(struct reader *reader, const struct mu_config *config)
             config->nodes[node->config_node].kind == MU_NODE_REMOTE;
         node->is_member_unknown &= !node->is_remote;
     }
-    if (reader->nodes.count > 1) {
-        qsort(reader->nodes.items, reader->nodes.count,
-              sizeof(reader->nodes.items[0]), node_cmp);
-    }
+    MU_SORT(reader->nodes.items, reader->nodes.count, node_cmp);
 }
 
 static int

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/value.h"
+#include "doc/doc_query.h"
 
 enum { SCORE_MAX = 1000000 };
 
@@ -32,7 +33,7 @@ mu_cib_update_resolve(struct mu_doc *doc)
 {
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
 
-    for (struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+    MU_DOC_FOREACH_IN_TREE (one, root) {
         struct mu_doc_element *next;
 
         for (unsigned i = 0; i < mu_doc_attributes_count(one); i++) {

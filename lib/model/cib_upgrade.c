@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "doc/doc_child.h"
+#include "doc/doc_query.h"
 #include "model/cib_schema.h"
 #include "model/names.h"
 
@@ -88,8 +89,7 @@ holder_convert(const struct upgrade *upgrade, struct mu_doc_element *old)
         sibling_add(upgrade, old, is_user ? "acl_target" : "acl_role", id);
     struct mu_doc_element *role = is_user ? NULL : holder;
 
-    for (const struct mu_doc_element *one = mu_doc_first(old); one;
-         one = mu_doc_next(one)) {
+    MU_DOC_FOREACH (one, old) {
         if (mu_doc_is(one, "role_ref")) {
             attribute_copy(mu_doc_add(holder, "role"), "id", one, "id");
             continue;
@@ -141,8 +141,7 @@ pair_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
         struct mu_doc_element *copy = mu_doc_make_copy(upgrade->doc, rule);
 
         set = set_get(upgrade, owner, mu_doc_get(pair, "id"), "");
-        for (struct mu_doc_element *one = copy; one;
-             one = mu_doc_walk(one, copy)) {
+        MU_DOC_FOREACH_IN_TREE (one, copy) {
             if (mu_doc_get(one, "id")) {
                 mu_doc_set(one, "id",
                            mu_text_make(upgrade->arena, "%s-%s",
@@ -288,8 +287,7 @@ options_convert(const struct upgrade *upgrade)
     MU_VEC(struct mu_doc_element *) elements = {0};
 
     /* Conversions move elements, so the walk is finished first. */
-    for (struct mu_doc_element *one = upgrade->configuration; one;
-         one = mu_doc_walk(one, upgrade->configuration)) {
+    MU_DOC_FOREACH_IN_TREE (one, upgrade->configuration) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
         *mu_vec_add(upgrade->arena, &elements) = one;
     }

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/lease.h"
 #include "model/names.h"
@@ -23,9 +25,7 @@ pairs_read(struct mu_config_reader *reader,
 {
     MU_VEC(struct mu_pair) pairs = {0};
 
-    for (const struct mu_doc_element *nvpair =
-             mu_doc_first_named(element, "nvpair");
-         nvpair; nvpair = mu_doc_next_named(nvpair, "nvpair")) {
+    MU_DOC_FOREACH_NAMED (nvpair, element, "nvpair") {
         const struct mu_doc_element *real =
             mu_config_check_resolve(reader, nvpair);
         const char *name = mu_doc_get(nvpair, "name");
@@ -103,12 +103,7 @@ mu_config_blocks_read(struct mu_config_reader *reader,
     uint32_t count;
 
     for (unsigned i = 0; i < MU_CONFIG_BLOCKS_OWNERS_MAX; i++) {
-        const struct mu_doc_element *element =
-            source->owners[i]
-                ? mu_doc_first_named(source->owners[i], source->name)
-                : NULL;
-
-        for (; element; element = mu_doc_next_named(element, source->name)) {
+        MU_DOC_FOREACH_NAMED (element, source->owners[i], source->name) {
             const struct mu_doc_element *real =
                 mu_config_check_resolve(reader, element);
             struct ranked *row;
@@ -129,9 +124,7 @@ mu_config_blocks_read(struct mu_config_reader *reader,
     if (count == 0) {
         return (struct mu_config_blocks){0};
     }
-    if (ranked.count > 1) {
-        qsort(ranked.items, ranked.count, sizeof(ranked.items[0]), ranked_cmp);
-    }
+    MU_SORT(ranked.items, ranked.count, ranked_cmp);
     blocks = mu_arena_new(reader->arena, struct mu_config_block, count);
     if (first) {
         blocks[0].score = MU_SCORE_INFINITY;
@@ -181,12 +174,8 @@ void
 mu_config_blocks_check_meta(struct mu_config_reader *reader,
                             const struct mu_doc_element *owner)
 {
-    for (const struct mu_doc_element *block =
-             mu_doc_first_named(owner, "meta_attributes");
-         block; block = mu_doc_next_named(block, "meta_attributes")) {
-        for (const struct mu_doc_element *nvpair =
-                 mu_doc_first_named(block, "nvpair");
-             nvpair; nvpair = mu_doc_next_named(nvpair, "nvpair")) {
+    MU_DOC_FOREACH_NAMED (block, owner, "meta_attributes") {
+        MU_DOC_FOREACH_NAMED (nvpair, block, "nvpair") {
             meta_check(reader, nvpair);
         }
     }
@@ -210,11 +199,8 @@ void
 mu_config_blocks_check_options(struct mu_config_reader *reader,
                                const struct mu_doc_element *owner)
 {
-    for (const struct mu_doc_element *block = mu_doc_first(owner); block;
-         block = mu_doc_next(block)) {
-        for (const struct mu_doc_element *nvpair =
-                 mu_doc_first_named(block, "nvpair");
-             nvpair; nvpair = mu_doc_next_named(nvpair, "nvpair")) {
+    MU_DOC_FOREACH (block, owner) {
+        MU_DOC_FOREACH_NAMED (nvpair, block, "nvpair") {
             option_check(reader, nvpair);
         }
     }

@@ -2,10 +2,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "base/typography.h"
+#include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/names.h"
 
@@ -127,12 +129,7 @@ static const struct shape {
 static const struct shape *
 shape_find(const struct mu_doc_element *element)
 {
-    for (size_t i = 0; i < sizeof(shapes) / sizeof(shapes[0]); i++) {
-        if (mu_doc_is(element, shapes[i].name)) {
-            return &shapes[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(item, shapes, MU_COUNT(shapes), mu_doc_is(element, item->name));
 }
 
 static const char *
@@ -215,8 +212,7 @@ children_check(struct mu_config_reader *reader,
     const char *known = NULL; /* Most are called like the one before. */
     bool is_single = false;
 
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, element) {
         const char *name = mu_doc_name(child);
 
         if (name != known && mu_names_is_among(name, shape->children)) {
@@ -336,8 +332,7 @@ id_note(struct mu_config_reader *reader, const struct mu_doc_element *element)
 void
 mu_config_check_document(struct mu_config_reader *reader)
 {
-    for (const struct mu_doc_element *element = reader->root; element;
-         element = mu_doc_walk(element, reader->root)) {
+    MU_DOC_FOREACH_IN_TREE (element, reader->root) {
         element_check(reader, element);
         id_note(reader, element);
         if (reader->result < 0) {

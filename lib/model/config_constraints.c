@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/names.h"
 
@@ -91,7 +92,6 @@ static bool
 set_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
          struct mu_config_set *set)
 {
-    const char *ordering = mu_doc_get(element, "ordering");
     MU_VEC(uint32_t) resources = {0};
 
     set->id = mu_config_reader_text(reader, element, "id");
@@ -106,10 +106,8 @@ set_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     set->has_score = mu_doc_get(element, "score") != NULL;
     set->score = mu_config_reader_score(reader, element, "score", 0);
     set->kind = mu_config_reader_text(reader, element, "kind");
-    set->is_listed = ordering && strcmp(ordering, "listed") == 0;
-    for (const struct mu_doc_element *reference =
-             mu_doc_first_named(element, "resource_ref");
-         reference; reference = mu_doc_next_named(reference, "resource_ref")) {
+    set->is_listed = mu_doc_has(element, "ordering", "listed");
+    MU_DOC_FOREACH_NAMED (reference, element, "resource_ref") {
         struct named named;
 
         if (!mu_config_reader_may_go_on(reader) ||
@@ -139,9 +137,7 @@ static bool
 sets_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
           struct sets *sets)
 {
-    for (const struct mu_doc_element *child =
-             mu_doc_first_named(element, "resource_set");
-         child; child = mu_doc_next_named(child, "resource_set")) {
+    MU_DOC_FOREACH_NAMED (child, element, "resource_set") {
         const struct mu_doc_element *real =
             mu_config_check_resolve(reader, child);
         struct mu_config_set set = {0};
@@ -244,9 +240,7 @@ location_rules_read(struct mu_config_reader *reader,
 {
     MU_VEC(struct mu_config_location_rule) rules = {0};
 
-    for (const struct mu_doc_element *child =
-             mu_doc_first_named(element, "rule");
-         child; child = mu_doc_next_named(child, "rule")) {
+    MU_DOC_FOREACH_NAMED (child, element, "rule") {
         const struct mu_doc_element *real =
             mu_config_check_resolve(reader, child);
         struct mu_config_location_rule *rule;
@@ -545,8 +539,7 @@ mu_config_constraints_read(struct mu_config_reader *reader)
     if (!section) {
         return;
     }
-    for (const struct mu_doc_element *element = mu_doc_first(section); element;
-         element = mu_doc_next(element)) {
+    MU_DOC_FOREACH (element, section) {
         if (!mu_config_reader_may_go_on(reader)) {
             return;
         }

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/names.h"
 
@@ -55,10 +56,8 @@ mu_config_nodes_read(struct mu_config_reader *reader)
     struct mu_config *config = reader->config;
     const struct mu_doc_element *section =
         mu_doc_first_named(reader->root, "nodes");
-    const struct mu_doc_element *element =
-        section ? mu_doc_first_named(section, "node") : NULL;
 
-    for (; element; element = mu_doc_next_named(element, "node")) {
+    MU_DOC_FOREACH_NAMED (element, section, "node") {
         struct mu_config_node node = {.connection = MU_CONFIG_NONE, .container = MU_CONFIG_NONE};
 
         if (!mu_config_reader_may_go_on(reader)) {

@@ -2,9 +2,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/names.h"
 
@@ -128,35 +130,21 @@ role_of(const struct mu_config_op *op)
 static bool
 is_replaced(const struct ops *ops, const struct mu_config_op *op)
 {
-    for (size_t i = 0; i < ops->own_count; i++) {
-        const struct mu_config_op *own = &ops->items.items[i];
-
-        if (strcmp(own->name, op->name) == 0 && role_of(own) == role_of(op)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(own, ops->items.items, ops->own_count,
+                  strcmp(own->name, op->name) == 0 && role_of(own) == role_of(op));
 }
 
 static struct mu_config_op *
 op_find(const struct ops *ops, const struct mu_config_op *op)
 {
-    for (size_t i = 0; i < ops->items.count; i++) {
-        struct mu_config_op *other = &ops->items.items[i];
-
-        if (other->interval_ms == op->interval_ms &&
-            strcmp(other->name, op->name) == 0) {
-            return other;
-        }
-    }
-    return NULL;
+    return MU_FIND(other, ops->items.items, ops->items.count,
+                   other->interval_ms == op->interval_ms && strcmp(other->name, op->name) == 0);
 }
 
 static void
 op_add(struct mu_config_reader *reader, const struct mu_doc_element *element,
        bool is_template, struct ops *ops)
 {
-    const char *interval = mu_doc_get(element, "interval");
     struct mu_config_op op = {0};
     struct mu_config_op *twin;
 
@@ -170,11 +158,10 @@ op_add(struct mu_config_reader *reader, const struct mu_doc_element *element,
     if (twin) {
         twin->is_doubled = true;
         op.is_doubled = true;
-        mu_config_reader_warn(
-            reader, element, "duplicate operation with interval \"%s\"; %s",
-            interval ? interval : "0",
-            op.interval_ms > 0 ? "neither will run"
-                               : "the first definition is used");
+        mu_config_reader_warn(reader, element, "duplicate operation with interval \"%s\"; %s",
+                              mu_doc_get_or(element, "interval", "0"),
+                              op.interval_ms > 0 ? "neither will run"
+                                                 : "the first definition is used");
     }
     *mu_vec_add(reader->arena, &ops->items) = op;
 }
@@ -186,9 +173,7 @@ section_read(struct mu_config_reader *reader,
              const struct mu_doc_element *owner, bool is_template,
              struct ops *ops)
 {
-    for (const struct mu_doc_element *section =
-             mu_doc_first_named(owner, "operations");
-         section; section = mu_doc_next_named(section, "operations")) {
+    MU_DOC_FOREACH_NAMED (section, owner, "operations") {
         const struct mu_doc_element *real =
             mu_config_check_resolve(reader, section);
         const struct mu_doc_element *element =

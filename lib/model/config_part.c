@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "doc/doc.h"
 #include "doc/doc_cut.h"
+#include "doc/doc_query.h"
 
 enum {
     /* A shorter text has no more elements than a document may have. */
@@ -59,7 +60,7 @@ has_mentioned(struct mu_arena *arena, const struct mu_doc *doc,
     unsigned count = 0;
 
     mu_index_init(&known, arena);
-    for (const struct mu_doc_element *at = top; at; at = mu_doc_walk(at, top)) {
+    MU_DOC_FOREACH_IN_TREE (at, top) {
         const char *id = mu_doc_get(at, "id");
 
         if (id) {
@@ -67,7 +68,7 @@ has_mentioned(struct mu_arena *arena, const struct mu_doc *doc,
         }
     }
     top = mu_doc_root(doc);
-    for (const struct mu_doc_element *at = top; at; at = mu_doc_walk(at, top)) {
+    MU_DOC_FOREACH_IN_TREE (at, top) {
         const char *id = mu_doc_get(at, "id");
 
         if (id && mu_index_find(&known, id) == MU_INDEX_NONE &&
@@ -87,8 +88,7 @@ objects_count(const struct mu_doc *doc)
     const struct mu_doc_element *section = mu_doc_first(root);
     uint32_t count = 0;
 
-    for (const struct mu_doc_element *at = root; at;
-         at = mu_doc_walk(at, root)) {
+    MU_DOC_FOREACH_IN_TREE (at, root) {
         if (mu_doc_is(at, "rule")) {
             return 0;
         }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/array.h"
 #include "base/text.h"
 
 enum {
@@ -149,12 +150,7 @@ mu_config_read_old(struct mu_arena *arena, const struct mu_doc *doc,
 static bool
 has_fault(const struct mu_config *config, const char *names)
 {
-    for (uint32_t i = 0; i < config->faults_count; i++) {
-        if (strcmp(config->faults[i].context, names) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(fault, config->faults, config->faults_count, strcmp(fault->context, names) == 0);
 }
 
 int

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/config_bundle.h"
 #include "model/config_read.h"
 #include "model/names.h"
@@ -33,9 +34,7 @@ static void
 templates_note(struct mu_config_reader *reader,
                const struct mu_doc_element *section)
 {
-    for (const struct mu_doc_element *element =
-             mu_doc_first_named(section, "template");
-         element; element = mu_doc_next_named(element, "template")) {
+    MU_DOC_FOREACH_NAMED (element, section, "template") {
         const char *id = mu_doc_get(element, "id");
 
         if (id) {
@@ -292,8 +291,7 @@ children_read(struct tree *tree, const struct mu_doc_element *element,
     MU_VEC(const struct mu_doc_element *) elements = {0};
     struct mu_config_resource *resource;
 
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, element) {
         enum mu_resource_kind kind;
 
         if (!mu_config_reader_may_go_on(tree->reader)) {
@@ -389,9 +387,7 @@ tag_read(struct mu_config_reader *reader, const struct mu_doc_element *element)
     if (reader->named.count == named) {
         return;
     }
-    for (const struct mu_doc_element *reference =
-             mu_doc_first_named(element, "obj_ref");
-         reference; reference = mu_doc_next_named(reference, "obj_ref")) {
+    MU_DOC_FOREACH_NAMED (reference, element, "obj_ref") {
         const char *target = mu_doc_get(reference, "id");
         uint32_t resource = mu_config_find_resource(reader->config, target);
 
@@ -412,10 +408,8 @@ tags_read(struct mu_config_reader *reader)
 {
     const struct mu_doc_element *section =
         mu_doc_first_named(reader->root, "tags");
-    const struct mu_doc_element *element =
-        section ? mu_doc_first_named(section, "tag") : NULL;
 
-    for (; element; element = mu_doc_next_named(element, "tag")) {
+    MU_DOC_FOREACH_NAMED (element, section, "tag") {
         if (!mu_config_reader_may_go_on(reader)) {
             return;
         }
@@ -433,8 +427,7 @@ mu_config_resources_read(struct mu_config_reader *reader)
 
     if (section) {
         templates_note(reader, section);
-        for (const struct mu_doc_element *element = mu_doc_first(section);
-             element; element = mu_doc_next(element)) {
+        MU_DOC_FOREACH (element, section) {
             if (!mu_config_reader_may_go_on(reader)) {
                 return;
             }

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/vec.h"
+#include "doc/doc_query.h"
 #include "model/names.h"
 
 struct object {
@@ -32,8 +34,7 @@ own_digest(struct mu_arena *arena, const struct mu_doc_element *element)
     struct mu_text_buffer text;
     bool has_resource = false;
 
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, element) {
         has_resource |= is_resource(child);
     }
     if (!has_resource) {
@@ -44,12 +45,9 @@ own_digest(struct mu_arena *arena, const struct mu_doc_element *element)
         mu_text_buffer_add(&text, "%s=%s\n", mu_doc_attribute_name(element, i),
                            mu_doc_attribute_value(element, i));
     }
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
-        const char *id = mu_doc_get(child, "id");
-
+    MU_DOC_FOREACH (child, element) {
         if (is_resource(child)) {
-            mu_text_buffer_add(&text, "%s\n", id ? id : "");
+            mu_text_buffer_add(&text, "%s\n", mu_doc_get_or(child, "id", ""));
         } else {
             mu_doc_write_canonical(child, &text);
         }
@@ -60,14 +58,11 @@ own_digest(struct mu_arena *arena, const struct mu_doc_element *element)
 static void
 object_add(struct objects *objects, const struct mu_doc_element *element)
 {
-    const char *id = mu_doc_get(element, "id");
-
     *mu_vec_add(objects->arena, &objects->items) =
-        (struct object){mu_doc_name(element), id ? id : "",
+        (struct object){mu_doc_name(element), mu_doc_get_or(element, "id", ""),
                         own_digest(objects->arena, element)};
     /* Depth is bounded by the parser. */
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, element) {
         if (is_resource(child)) {
             object_add(objects, child);
         }
@@ -92,17 +87,12 @@ collect(struct objects *objects, const struct mu_doc *doc)
     if (top && mu_doc_is(top, "cib")) {
         top = mu_doc_first_named(top, "configuration");
     }
-    for (const struct mu_doc_element *section = top ? mu_doc_first(top) : NULL;
-         section; section = mu_doc_next(section)) {
-        for (const struct mu_doc_element *one = mu_doc_first(section); one;
-             one = mu_doc_next(one)) {
+    MU_DOC_FOREACH (section, top) {
+        MU_DOC_FOREACH (one, section) {
             object_add(objects, one);
         }
     }
-    if (objects->items.count > 0) {
-        qsort(objects->items.items, objects->items.count,
-              sizeof(objects->items.items[0]), object_cmp);
-    }
+    MU_SORT(objects->items.items, objects->items.count, object_cmp);
 }
 
 uint32_t

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -49,14 +50,8 @@ static const struct mu_config_op *
 op_find(const struct mu_config_resource *resource, const char *name,
         int64_t interval_ms)
 {
-    for (uint32_t i = 0; i < resource->ops_count; i++) {
-        const struct mu_config_op *op = &resource->ops[i];
-
-        if (op->interval_ms == interval_ms && mu_text_equal(op->name, name)) {
-            return op;
-        }
-    }
-    return NULL;
+    return MU_FIND(op, resource->ops, resource->ops_count,
+                   op->interval_ms == interval_ms && mu_text_equal(op->name, name));
 }
 
 /* Rules of meta attributes know no node: what a resource is must not depend on
@@ -155,10 +150,7 @@ pair_cmp(const void *a, const void *b)
 static const struct mu_pair *
 picks_seal(struct picks *picks, uint32_t *ret_count)
 {
-    if (picks->pairs.count > 1) {
-        qsort(picks->pairs.items, picks->pairs.count,
-              sizeof(picks->pairs.items[0]), pair_cmp);
-    }
+    MU_SORT(picks->pairs.items, picks->pairs.count, pair_cmp);
     *ret_count = (uint32_t)picks->pairs.count;
     return picks->pairs.items;
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "doc/doc.h"
+#include "doc/doc_query.h"
 
 /* Tells whether the agent keeps to OCF 1.1 or later. Before, "reload" is what
  * takes new parameters; since then it is for the service's own files. */
@@ -24,11 +25,8 @@ action_find(const struct mu_doc_element *root, bool is_new)
 {
     const char *wanted = is_new ? "reload-agent" : "reload";
 
-    for (const struct mu_doc_element *at = root; at;
-         at = mu_doc_walk(at, root)) {
-        const char *name = mu_doc_get(at, "name");
-
-        if (mu_doc_is(at, "action") && name && strcmp(name, wanted) == 0) {
+    MU_DOC_FOREACH_IN_TREE (at, root) {
+        if (mu_doc_is(at, "action") && mu_doc_has(at, "name", wanted)) {
             return wanted;
         }
     }
@@ -61,8 +59,7 @@ mu_reload_read(struct mu_arena *arena, struct mu_span metadata,
     mu_text_buffer_init(&secret, arena);
     mu_text_buffer_add(&restart, " ");
     mu_text_buffer_add(&secret, " ");
-    for (const struct mu_doc_element *at = root; at;
-         at = mu_doc_walk(at, root)) {
+    MU_DOC_FOREACH_IN_TREE (at, root) {
         const char *name = mu_doc_get(at, "name");
 
         if (!name || !mu_doc_is(at, "parameter")) {

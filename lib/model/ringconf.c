@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 
@@ -212,12 +213,7 @@ mu_ringconf_read(struct mu_arena *arena, const char *text,
 const struct mu_ringconf_node *
 mu_ringconf_find(const struct mu_ringconf *conf, const char *name)
 {
-    for (uint32_t i = 0; i < conf->nodes_count; i++) {
-        if (strcmp(conf->nodes[i].name, name) == 0) {
-            return &conf->nodes[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(node, conf->nodes, conf->nodes_count, strcmp(node->name, name) == 0);
 }
 
 bool

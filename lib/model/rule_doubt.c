@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/rule_date.h"
 #include "model/rule_private.h"
@@ -165,13 +166,9 @@ is_possible(const struct mu_rule *rule, const char *attribute,
     struct mu_rule_input input = {.node_lookup = value_lookup,
                                   .node_context = value};
 
-    for (uint32_t i = 0; i < rule->parts_count; i++) {
-        if (is_about(rule->parts[i], attribute) &&
-            mu_rule_is_true(rule->parts[i], &input, NULL) == rule->is_or) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(part, rule->parts, rule->parts_count,
+                   is_about(*part, attribute) &&
+                       mu_rule_is_true(*part, &input, NULL) == rule->is_or);
 }
 
 /* Tells whether the conditions on an attribute settle the rule, whatever value

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/names.h"
 #include "model/rule_date.h"
@@ -30,8 +31,7 @@ parts_read(struct mu_config_reader *reader,
     }
     rule->type = MU_RULE_RULE;
     rule->is_or = boolean && mu_text_casecmp(boolean, "or") == 0;
-    for (const struct mu_doc_element *child = mu_doc_first(element); child;
-         child = mu_doc_next(child)) {
+    MU_DOC_FOREACH (child, element) {
         struct mu_rule *part;
 
         if (!mu_names_is_among(mu_doc_name(child),

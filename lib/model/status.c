@@ -3,15 +3,12 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "model/config.h"
 
 uint32_t
 mu_status_find_node(const struct mu_status *status, const char *name)
 {
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        if (strcmp(status->nodes[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return MU_CONFIG_NONE;
+    return MU_FIND_INDEX(node, status->nodes, status->nodes_count, MU_CONFIG_NONE,
+                         strcmp(node->name, name) == 0);
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/status_edit.h"
@@ -128,10 +129,5 @@ mu_ticket_get_attribute(const struct mu_status_ticket *ticket, const char *name)
 const struct mu_status_ticket *
 mu_ticket_find(const struct mu_status *status, const char *id)
 {
-    for (uint32_t i = 0; i < status->tickets_count; i++) {
-        if (strcmp(status->tickets[i].id, id) == 0) {
-            return &status->tickets[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(ticket, status->tickets, status->tickets_count, strcmp(ticket->id, id) == 0);
 }

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/array.h"
+
 struct mu_votes *
 mu_votes_assume(struct mu_arena *arena, const struct mu_status *status)
 {
@@ -32,12 +34,8 @@ mu_votes_assume(struct mu_arena *arena, const struct mu_status *status)
 uint32_t
 mu_votes_find(const struct mu_votes *votes, const char *name)
 {
-    for (uint32_t i = 0; i < votes->nodes_count; i++) {
-        if (strcmp(votes->nodes[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return MU_CONFIG_NONE;
+    return MU_FIND_INDEX(node, votes->nodes, votes->nodes_count, MU_CONFIG_NONE,
+                         strcmp(node->name, name) == 0);
 }
 
 static bool

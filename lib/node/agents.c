@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/exposure.h"
 #include "model/names.h"
@@ -37,12 +38,7 @@ mu_agents_clear(struct mu_agents *agents)
 bool
 mu_agents_is_listed(const mu_agents_op_ids *list, uint64_t op_id)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        if (list->items[i] == op_id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, list->items, list->count, *item == op_id);
 }
 
 void
@@ -71,12 +67,7 @@ mu_agents_find_pending(const struct mu_core *core, const struct mu_agents *agent
 struct mu_core_exec *
 mu_agents_find_exec(struct mu_agents *agents, uint64_t exec_id)
 {
-    for (size_t i = 0; i < agents->execs.count; i++) {
-        if (agents->execs.items[i].exec_id == exec_id) {
-            return &agents->execs.items[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(exec, agents->execs.items, agents->execs.count, exec->exec_id == exec_id);
 }
 
 struct mu_core_exec *

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -173,14 +174,8 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
 static bool
 is_awaited(const struct mu_core *core, uint64_t request)
 {
-    for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        const struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
-
-        if (owed->is_request && !owed->is_done && owed->request == request) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(owed, core->outbox.entries.items, core->outbox.entries.count,
+                  owed->is_request && !owed->is_done && owed->request == request);
 }
 
 void

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
@@ -139,13 +140,8 @@ is_waiting_for_nodes(const struct mu_state *state)
         state->time_ms - state->quorate_since_ms >= MU_STATE_UNSEEN_GRACE_MS) {
         return false;
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (mu_state_is_voter(&state->nodes[i]) &&
-            state->nodes[i].state == MU_NODE_STATE_UNKNOWN) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNKNOWN);
 }
 
 /* Whether nodes have just been lost that may be well, and are not being fenced yet:
@@ -235,13 +231,8 @@ is_cluster_shutdown_partial(const struct mu_core *core)
         core->now.ms - core->cluster_shutdown.ms >= CLUSTER_SHUTDOWN_MS) {
         return false;
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (mu_state_is_voter(&state->nodes[i]) &&
-            state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_state_is_voter(node) && node->state == MU_NODE_STATE_ACTIVE);
 }
 
 /* An action can be held until all remote nodes are probed, and each result would cost a plan.
@@ -254,12 +245,8 @@ is_probing_remotes(const struct mu_core *core)
     if (state->remotes_count == 0 || core->now.ms - core->coordination.decide_sent.ms >= TICK_MS) {
         return false;
     }
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        if (state->pending_ops[i].sequence != 0 && state->pending_ops[i].task == MU_TASK_MONITOR) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(op, state->pending_ops, state->pending_ops_count,
+                  op->sequence != 0 && op->task == MU_TASK_MONITOR);
 }
 
 static bool

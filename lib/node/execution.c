@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "model/names.h"
 #include "node/core_private.h"
 #include "node/work.h"
@@ -274,12 +275,8 @@ is_look(const struct mu_core_exec *exec)
 static struct mu_core_move *
 move_find(const struct mu_core *core, const char *resource)
 {
-    for (size_t i = 0; i < core->execution.moved.count; i++) {
-        if (strcmp(core->execution.moved.items[i].resource, resource) == 0) {
-            return &core->execution.moved.items[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(item, core->execution.moved.items, core->execution.moved.count,
+                   strcmp(item->resource, resource) == 0);
 }
 
 /* Returns whether the result of 'exec' is to tell of a move that nobody knows of.
@@ -348,12 +345,8 @@ mu_execution_fail(struct mu_core *core, const struct mu_pending_op *pending, con
 static bool
 is_running(const struct mu_agents *agents, uint64_t op_id)
 {
-    for (size_t i = 0; i < agents->execs.count; i++) {
-        if (agents->execs.items[i].exec_id != 0 && agents->execs.items[i].op_id == op_id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(exec, agents->execs.items, agents->execs.count,
+                  exec->exec_id != 0 && exec->op_id == op_id);
 }
 
 void

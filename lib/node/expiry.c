@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "doc/doc.h"
 #include "model/override.h"
@@ -42,14 +43,9 @@ may_propose(const struct mu_core *core)
         state->proposal.is_present) {
         return false;
     }
-    for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        if (!core->outbox.entries.items[i].is_done &&
-            core->outbox.entries.items[i].type == MU_MSG_CONFIG &&
-            core->outbox.entries.items[i].request == core->expiry.request) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(entry, core->outbox.entries.items, core->outbox.entries.count,
+                   !entry->is_done && entry->type == MU_MSG_CONFIG &&
+                       entry->request == core->expiry.request);
 }
 
 /* "move of web to node2", "maintenance of the cluster" */
@@ -124,13 +120,8 @@ has_flight(const struct mu_core *core, const struct mu_override *override)
 {
     const struct mu_state *state = &core->state;
 
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        if (mu_apply_belongs_to(state->config, state->pending_ops[i].op.resource,
-                                override->resource)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(op, state->pending_ops, state->pending_ops_count,
+                  mu_apply_belongs_to(state->config, op->op.resource, override->resource));
 }
 
 /* Tells whether anything has happened since the last judgement. */

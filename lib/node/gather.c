@@ -2,6 +2,7 @@
 /* Gathering: the round of HELLOs with which every ring begins, and who of those
  * who have spoken is the source of the first view in it. */
 
+#include "base/array.h"
 #include "node/core_private.h"
 
 /* So many epochs further a cluster begins that starts from disks. Who is not here
@@ -257,34 +258,22 @@ disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
 static bool
 is_anybody_quorate(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (core->membership.hellos[i].body.is_quorate) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                  hello->body.is_quorate);
 }
 
 static bool
 is_anybody_forced(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (core->membership.hellos[i].body.wants_force) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                  hello->body.wants_force);
 }
 
 static bool
 is_anybody_damaged(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (core->membership.hellos[i].body.is_damaged) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                  hello->body.is_damaged);
 }
 
 /* Without a living state that had quorum to the last, the newest acknowledged
@@ -685,13 +674,8 @@ mu_gather_learn_others(struct mu_core *core, const struct mu_body_view *view)
 bool
 mu_gather_has_others(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->membership.others_count; i++) {
-        if (mu_view_has_member(core, core->membership.others[i].node_id,
-                               core->membership.others[i].pid)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(other, core->membership.others, core->membership.others_count,
+                  mu_view_has_member(core, other->node_id, other->pid));
 }
 
 void

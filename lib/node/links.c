@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node/links.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "node/core_private.h"
 #include "replica/remotes.h"
@@ -21,18 +22,8 @@ static const size_t EXECS_COUNT_MAX = 16384;
 static size_t
 position_find(const struct mu_core *core, uint32_t node_id)
 {
-    size_t low = 0;
-
-    for (size_t high = core->links.sorted.count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-
-        if (core->links.sorted.items[middle]->node_id < node_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(link, core->links.sorted.items, core->links.sorted.count,
+                          (*link)->node_id < node_id);
 }
 
 struct mu_core_link *

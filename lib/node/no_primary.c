@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "node/core_private.h"
 
 static bool
@@ -52,13 +53,7 @@ mu_no_primary_is_due(const struct mu_core *core, const struct mu_agents *agents,
     if (!recurring->is_to_choose || state->is_plan_dropped) {
         return false;
     }
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        const struct mu_state_action *action = &state->actions[i];
-
-        if (action->node_id == agents->node_id && action->run != MU_RUN_DONE &&
-            strcmp(action->op.resource, recurring->op.resource) == 0) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(action, state->actions, state->actions_count,
+                   action->node_id == agents->node_id && action->run != MU_RUN_DONE &&
+                       strcmp(action->op.resource, recurring->op.resource) == 0);
 }

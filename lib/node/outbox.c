@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "node/core_private.h"
 #include "replica/difference.h"
@@ -242,15 +243,8 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
 static void
 outbox_tidy(struct mu_core *core)
 {
-    size_t kept = 0;
-
-    for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        if (!core->outbox.entries.items[i].is_done) {
-            core->outbox.entries.items[kept++] = core->outbox.entries.items[i];
-        }
-    }
-    core->outbox.entries.count = kept;
-    if (kept == 0 && core->outbox.arena.used > 0) {
+    MU_KEEP_IF(entry, core->outbox.entries.items, core->outbox.entries.count, !entry->is_done);
+    if (core->outbox.entries.count == 0 && core->outbox.arena.used > 0) {
         memset(&core->outbox.entries, 0, sizeof(core->outbox.entries));
         mu_arena_reset(&core->outbox.arena);
     }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "node/core_private.h"
 
@@ -26,14 +27,8 @@ is_known(const struct mu_core *core, const char *resource)
 static struct mu_core_param_cache *
 entry_find(const struct mu_core *core, struct mu_op key)
 {
-    for (size_t i = 0; i < core->execution.memories.count; i++) {
-        struct mu_core_param_cache *entry = &core->execution.memories.items[i];
-
-        if (mu_op_equal(mu_op_load(&entry->op), key)) {
-            return entry;
-        }
-    }
-    return NULL;
+    return MU_FIND(entry, core->execution.memories.items, core->execution.memories.count,
+                   mu_op_equal(mu_op_load(&entry->op), key));
 }
 
 static const struct mu_pair *

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "model/names.h"
 #include "node/core_private.h"
@@ -25,14 +26,8 @@ mu_recurring_again_ms(const struct mu_params *params, int64_t interval_ms, int64
 static struct mu_core_recurring *
 recurring_find(struct mu_agents *agents, struct mu_op op)
 {
-    for (size_t i = 0; i < agents->recurring.count; i++) {
-        struct mu_core_recurring *recurring = &agents->recurring.items[i];
-
-        if (recurring->op.resource[0] && mu_op_equal(mu_op_load(&recurring->op), op)) {
-            return recurring;
-        }
-    }
-    return NULL;
+    return MU_FIND(recurring, agents->recurring.items, agents->recurring.count,
+                   recurring->op.resource[0] && mu_op_equal(mu_op_load(&recurring->op), op));
 }
 
 static const struct mu_state_history *
@@ -148,15 +143,9 @@ refresh(struct mu_core *core, struct mu_agents *agents)
 static bool
 is_to_cancel(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 {
-    for (uint32_t i = 0; i < core->state.actions_count; i++) {
-        const struct mu_state_action *action = &core->state.actions[i];
-
-        if (action->task == MU_TASK_CANCEL && action->node_id == node_id &&
-            mu_op_equal(action->op, op)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(action, core->state.actions, core->state.actions_count,
+                  action->task == MU_TASK_CANCEL && action->node_id == node_id &&
+                      mu_op_equal(action->op, op));
 }
 
 /* A change of role does not wait for one more monitor of the former role, unless the change does

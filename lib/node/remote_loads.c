@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "load/report.h"
 #include "model/names.h"
 #include "node/core_private.h"
@@ -32,19 +33,8 @@ entry_visit(struct mu_archive *archive, struct entry *entry)
 static size_t
 slot_position(const struct mu_core_remote_loads *loads, uint32_t node_id)
 {
-    size_t low = 0;
-    size_t high = loads->slots.count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (loads->slots.items[middle].load.node_id < node_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(slot, loads->slots.items, loads->slots.count,
+                          slot->load.node_id < node_id);
 }
 
 const struct mu_core_remote_load *

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "node/core_private.h"
 #include "replica/job_scene.h"
@@ -23,19 +24,8 @@ enum {
 static size_t
 node_position(const struct mu_core_remote_work *all, uint32_t node_id)
 {
-    size_t low = 0;
-    size_t high = all->nodes.count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (all->nodes.items[middle]->runs.node_id < node_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(node, all->nodes.items, all->nodes.count,
+                          (*node)->runs.node_id < node_id);
 }
 
 static struct mu_remote_work_node *

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "doc/doc.h"
+#include "doc/doc_query.h"
 #include "node/core_private.h"
 #include "replica/remotes.h"
 
@@ -57,8 +58,7 @@ rename_propose(struct mu_core *core, const char *from, const char *to)
     if (mu_doc_parse(state->config_xml, &doc, NULL) < 0) {
         return; /* It is in force, so it has been parsed before. */
     }
-    for (const struct mu_doc_element *element = mu_doc_root(doc); element;
-         element = mu_doc_walk(element, mu_doc_root(doc))) {
+    MU_DOC_FOREACH_IN_TREE (element, mu_doc_root(doc)) {
         reference_rename(doc, element, from, to);
     }
     mu_text_buffer_init(&text, &core->scratch);

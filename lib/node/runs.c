@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "job/prefetch.h"
 #include "node/core_private.h"
@@ -260,7 +261,6 @@ mu_runs_start(struct mu_core *core, struct mu_runs *runs)
                      !mu_job_scene_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id);
     struct mu_job_prefetch prefetch =
         may_begin ? prefetch_find(core, runs) : (struct mu_job_prefetch){0};
-    size_t kept = 0;
 
     runs->first_fresh = runs->first_fresh != 0 ? runs->first_fresh : jobs->next_run;
     runs->is_waiting = false;
@@ -286,12 +286,7 @@ mu_runs_start(struct mu_core *core, struct mu_runs *runs)
     runs->prefetched = prefetch.count;
     /* After an idle second, the node must confirm its state before it starts anything. */
     runs->is_prefetch_over &= runs->is_waiting;
-    for (size_t i = 0; i < runs->stops.count; i++) {
-        if (mu_job_table_find_run(jobs, runs->stops.items[i])) {
-            runs->stops.items[kept++] = runs->stops.items[i];
-        }
-    }
-    runs->stops.count = kept;
+    MU_KEEP_IF(stop, runs->stops.items, runs->stops.count, mu_job_table_find_run(jobs, *stop));
 }
 
 /* ---- Ends ----------------------------------------------------------------------------- */
@@ -299,12 +294,7 @@ mu_runs_start(struct mu_core *core, struct mu_runs *runs)
 bool
 mu_runs_has_ended(const struct mu_runs *runs, uint64_t number)
 {
-    for (size_t i = 0; i < runs->ends.count; i++) {
-        if (runs->ends.items[i].number == number) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(end, runs->ends.items, runs->ends.count, end->number == number);
 }
 
 void

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "node/core_private.h"
@@ -425,13 +426,9 @@ kept_read(const struct mu_core *core, struct mu_arena *arena)
 static bool
 is_promise_newest(const struct mu_core *core)
 {
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (core->membership.hellos[i].body.promised_epoch > core->storage.promised_epoch ||
-            core->membership.hellos[i].body.is_damaged) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                   hello->body.promised_epoch > core->storage.promised_epoch ||
+                       hello->body.is_damaged);
 }
 
 /* Without this, a restart of the last daemon would fence a node on which an administrator
@@ -821,12 +818,7 @@ is_answer_due(const struct mu_core *core)
          core->storage.stored_index == proposal->index)) {
         return false;
     }
-    for (uint32_t i = 0; i < proposal->acked_count; i++) {
-        if (proposal->acked[i] == core->node_id) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(item, proposal->acked, proposal->acked_count, *item == core->node_id);
 }
 
 /* Says that the proposal is on our disk, or why it cannot be. */

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
@@ -154,16 +155,9 @@ gather_again(struct mu_core *core)
 void
 mu_view_group(struct mu_core *core, const struct mu_event_group *event)
 {
-    uint32_t kept = 0;
-
     members_set(core, event->members, event->members_count);
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (mu_view_has_member(core, core->membership.hellos[i].node_id,
-                            core->membership.hellos[i].pid)) {
-            core->membership.hellos[kept++] = core->membership.hellos[i];
-        }
-    }
-    core->membership.hellos_count = kept;
+    MU_KEEP_IF(hello, core->membership.hellos, core->membership.hellos_count,
+               mu_view_has_member(core, hello->node_id, hello->pid));
     if (!core->membership.is_decided && event->joined_count > 0) {
         /* Whoever joins has not heard what was said before. */
         core->membership.is_hello_sent = false;
@@ -263,16 +257,10 @@ static const struct mu_core_hello *
 hello_present(const struct mu_core *core, uint32_t node_id,
               uint64_t incarnation)
 {
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        const struct mu_core_hello *hello = &core->membership.hellos[i];
-
-        if (hello->node_id == node_id && hello->incarnation == incarnation &&
-            !hello->is_outside && mu_view_has_ring_node(core, node_id) &&
-            mu_view_has_member(core, node_id, hello->pid)) {
-            return hello;
-        }
-    }
-    return NULL;
+    return MU_FIND(hello, core->membership.hellos, core->membership.hellos_count,
+                   hello->node_id == node_id && hello->incarnation == incarnation &&
+                       !hello->is_outside && mu_view_has_ring_node(core, node_id) &&
+                       mu_view_has_member(core, node_id, hello->pid));
 }
 
 bool
@@ -392,7 +380,6 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
 {
     struct mu_core_hello *hello = mu_view_find_hello(core, node_id);
     struct mu_body_hello decoded = {0};
-    uint32_t kept = 0;
     bool is_outside;
 
     if (incarnation == 0 || !mu_view_has_ring_node(core, node_id) ||
@@ -417,12 +404,8 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
     }
     *hello = (struct mu_core_hello){node_id, pid, incarnation, decoded, is_outside};
     core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
-    for (uint32_t i = 0; i < core->membership.excluded_count; i++) {
-        if (core->membership.excluded[i].node_id != node_id) {
-            core->membership.excluded[kept++] = core->membership.excluded[i];
-        }
-    }
-    core->membership.excluded_count = kept; /* It has found its voice. */
+    MU_KEEP_IF(item, core->membership.excluded, core->membership.excluded_count,
+               item->node_id != node_id); /* It has found its voice. */
     if (!core->membership.is_decided) {
         core->membership.is_view_sent = false;
     } else if (mu_gather_is_overtaken(core)) {
@@ -437,7 +420,6 @@ void
 mu_view_exclude(struct mu_core *core, struct mu_span body)
 {
     struct mu_body_exclude exclude = {0};
-    uint32_t kept = 0;
 
     if (!mu_body_decode(&core->scratch, body, mu_body_exclude, &exclude) ||
         core->membership.excluded_count >= MU_MEMBERS_COUNT_MAX ||
@@ -456,13 +438,8 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
         }
         return;
     }
-    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
-        if (core->membership.hellos[i].node_id != exclude.node_id ||
-            core->membership.hellos[i].pid != exclude.pid) {
-            core->membership.hellos[kept++] = core->membership.hellos[i];
-        }
-    }
-    core->membership.hellos_count = kept;
+    MU_KEEP_IF(hello, core->membership.hellos, core->membership.hellos_count,
+               hello->node_id != exclude.node_id || hello->pid != exclude.pid);
     core->membership.excluded[core->membership.excluded_count++] =
         (struct mu_group_member){exclude.node_id, exclude.pid};
     core->membership.is_view_sent = false;
@@ -534,12 +511,8 @@ door_add(struct mu_core *core, const struct mu_body_view *view,
 static bool
 is_followed(const struct mu_core *core, const struct mu_body_view *view)
 {
-    for (size_t i = 0; i < core->outbox.doors.count; i++) {
-        if (core->outbox.doors.items[i].number == view->previous) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(door, core->outbox.doors.items, core->outbox.doors.count,
+                  door->number == view->previous);
 }
 
 /* Whether a view that does not follow ours is that of others who went on without
@@ -1135,16 +1108,10 @@ mu_view_has_successor(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    for (uint32_t i = 0; i < state->members_count; i++) {
-        const struct mu_state_member *member = &state->members[i];
-
-        if (member->node_id != core->node_id &&
-            coordinator_rank(mu_state_find_node(state, member->node_id)) == RANK_FIRST &&
-            !member_is_lost(core, member)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(member, state->members, state->members_count,
+                  member->node_id != core->node_id &&
+                      coordinator_rank(mu_state_find_node(state, member->node_id)) == RANK_FIRST &&
+                      !member_is_lost(core, member));
 }
 
 void
@@ -1160,36 +1127,22 @@ mu_view_rejoin(struct mu_core *core, const char *why)
 bool
 mu_view_has_member(const struct mu_core *core, uint32_t node_id, uint32_t pid)
 {
-    for (uint32_t i = 0; i < core->membership.members_count; i++) {
-        if (core->membership.members[i].node_id == node_id &&
-            core->membership.members[i].pid == pid) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(member, core->membership.members, core->membership.members_count,
+                  member->node_id == node_id && member->pid == pid);
 }
 
 bool
 mu_view_has_ring_node(const struct mu_core *core, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < core->membership.ring_nodes_count; i++) {
-        if (core->membership.ring_nodes[i] == node_id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, core->membership.ring_nodes, core->membership.ring_nodes_count,
+                  *node == node_id);
 }
 
 bool
 mu_view_is_excluded(const struct mu_core *core, uint32_t node_id, uint32_t pid)
 {
-    for (uint32_t i = 0; i < core->membership.excluded_count; i++) {
-        if (core->membership.excluded[i].node_id == node_id &&
-            core->membership.excluded[i].pid == pid) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, core->membership.excluded, core->membership.excluded_count,
+                  item->node_id == node_id && item->pid == pid);
 }
 
 /* Returns where the HELLO of a node stands; their count when there is none. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/config_bundle.h"
 #include "model/params.h"
@@ -114,15 +115,9 @@ may_probe_follow(const struct mu_state *state, uint32_t node_id)
     if (state->is_plan_dropped || state->plan_version != state->version) {
         return true;
     }
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        const struct mu_state_action *action = &state->actions[i];
-
-        if (action->node_id == node_id && action->task == MU_TASK_MONITOR &&
-            action->op.interval_ms == 0 && action->run != MU_RUN_DONE) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(action, state->actions, state->actions_count,
+                  action->node_id == node_id && action->task == MU_TASK_MONITOR &&
+                      action->op.interval_ms == 0 && action->run != MU_RUN_DONE);
 }
 
 /* Tells whether the scheduler probes the primitive on every member; see sched/probe.c. To wait for

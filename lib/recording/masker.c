@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "recording/masker.h"
 
+#include "doc/doc_query.h"
 #include "model/names.h"
 
 enum { CACHE_SIZE_MAX = 64 << 20, NUMBER_LENGTH_MAX = 7 };
@@ -151,7 +152,7 @@ mu_masker_mask_xml(struct mu_masker *masker, struct mu_span xml, struct mu_arena
         return (struct mu_span){0};
     }
     root = mu_doc_edit(doc, mu_doc_root(doc));
-    for (struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+    MU_DOC_FOREACH_IN_TREE (one, root) {
         mask_element(masker, one, arena);
     }
     mu_text_buffer_init(&text, arena);

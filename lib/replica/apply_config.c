@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "doc/doc.h"
 #include "model/lease.h"
@@ -238,25 +239,13 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
 static void
 refusal_take_back(struct mu_state_proposal *proposal, uint32_t id)
 {
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < proposal->refused_count; i++) {
-        if (proposal->refused[i] != id) {
-            proposal->refused[kept++] = proposal->refused[i];
-        }
-    }
-    proposal->refused_count = kept;
+    MU_KEEP_IF(item, proposal->refused, proposal->refused_count, *item != id);
 }
 
 static bool
 ids_have(const uint32_t *ids, uint32_t count, uint32_t id)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        if (ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, ids, count, *item == id);
 }
 
 void

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/rows.h"
 #include "base/text.h"
 #include "job/downgrade.h"
@@ -41,13 +42,8 @@ batch_visit(struct mu_archive *archive, struct batch *batch)
 static bool
 is_waiting(const struct mu_state *state, uint64_t incarnation, uint64_t request)
 {
-    for (uint32_t i = 0; i < state->job_entries_count; i++) {
-        if (state->job_entries[i].incarnation == incarnation &&
-            state->job_entries[i].request == request) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(entry, state->job_entries, state->job_entries_count,
+                  entry->incarnation == incarnation && entry->request == request);
 }
 
 static size_t
@@ -142,12 +138,7 @@ entry_add(struct mu_apply *apply, struct mu_job_entry *entry)
 static bool
 has_options(const struct mu_body_jobs *body)
 {
-    for (uint32_t i = 0; i < body->entries_count; i++) {
-        if (body->entries[i].has_options) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(entry, body->entries, body->entries_count, entry->has_options);
 }
 
 /* The message was sent before a node of release 0.2 joined. That node cannot decode it, so

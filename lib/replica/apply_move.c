@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "replica/apply.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
@@ -54,13 +55,8 @@ static const struct mu_pending_op *
 flight_find(const struct mu_state *state, uint32_t node_id,
             const char *resource)
 {
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        if (state->pending_ops[i].node_id == node_id &&
-            strcmp(state->pending_ops[i].op.resource, resource) == 0) {
-            return &state->pending_ops[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(op, state->pending_ops, state->pending_ops_count,
+                   op->node_id == node_id && strcmp(op->op.resource, resource) == 0);
 }
 
 static bool

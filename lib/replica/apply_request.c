@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/failcount.h"
@@ -63,15 +64,8 @@ has_failed(const struct mu_state *state, const struct mu_state_node *node,
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct mu_state_history *row = &history->rows[i];
-
-        if (strcmp(row->op.resource, resource) == 0 &&
-            mu_evidence_is_failure(row)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(row, history->rows, history->count,
+                  strcmp(row->op.resource, resource) == 0 && mu_evidence_is_failure(row));
 }
 
 /* Makes way for a new look; false when an operation is in flight whose result will tell.
@@ -278,15 +272,9 @@ find_unreached(const struct mu_state *state, const char *name)
         (state->config && state->config->options.quorum_policy == MU_QUORUM_IGNORE)) {
         return NULL;
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-
-        if ((!*name || strcmp(name, node->name) == 0) &&
-            node->state != MU_NODE_STATE_DOWN && !mu_state_is_reachable(state, node->id)) {
-            return node;
-        }
-    }
-    return NULL;
+    return MU_FIND(node, state->nodes, state->nodes_count,
+                   (!*name || strcmp(name, node->name) == 0) && node->state != MU_NODE_STATE_DOWN &&
+                       !mu_state_is_reachable(state, node->id));
 }
 
 static int

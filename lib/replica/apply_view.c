@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "replica/apply_link.h"
 #include "replica/apply_writers.h"
@@ -84,12 +85,7 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
 static bool
 view_has(const struct mu_body_view *view, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < view->members_count; i++) {
-        if (view->members[i].node_id == node_id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(member, view->members, view->members_count, member->node_id == node_id);
 }
 
 static void
@@ -125,12 +121,7 @@ node_leave(struct mu_apply *apply, struct mu_state_node *node, bool is_in_ring)
 static bool
 ring_has(const struct mu_body_view *view, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < view->ring_nodes_count; i++) {
-        if (view->ring_nodes[i] == node_id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, view->ring_nodes, view->ring_nodes_count, *node == node_id);
 }
 
 /* A new boot identity proves that the old life is over. The same one proves

@@ -8,19 +8,14 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "replica/apply.h"
 
 static struct mu_state_damped *
 damped_find(struct mu_state *state, uint32_t node_id, const char *name)
 {
-    for (uint32_t i = 0; i < state->damped_count; i++) {
-        struct mu_state_damped *one = &state->damped[i];
-
-        if (one->node_id == node_id && strcmp(one->name, name) == 0) {
-            return one;
-        }
-    }
-    return NULL;
+    return MU_FIND(one, state->damped, state->damped_count,
+                   one->node_id == node_id && strcmp(one->name, name) == 0);
 }
 
 static bool

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/digest.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -1025,12 +1026,7 @@ is_pending(const struct mu_state_fence *fence)
 bool
 mu_fence_any_pending(const struct mu_state *state)
 {
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        if (is_pending(&state->fences[i])) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(fence, state->fences, state->fences_count, is_pending(fence));
 }
 
 int64_t

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -72,12 +73,8 @@ mu_job_scene_is_in_maintenance(const struct mu_state *state, const struct mu_sta
 bool
 mu_job_scene_has_entry(const struct mu_state *state, enum mu_job_entry_type type, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < state->job_entries_count; i++) {
-        if (state->job_entries[i].type == type && state->job_entries[i].node_id == node_id) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(entry, state->job_entries, state->job_entries_count,
+                  entry->type == type && entry->node_id == node_id);
 }
 
 static bool

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "replica/earlier.h"
 
@@ -23,12 +24,7 @@ key_make(struct mu_arena *arena, const struct mu_config *config,
 static const struct mu_origin *
 key_find(const struct mu_origins *origins, const char *key)
 {
-    for (uint32_t i = 0; i < origins->count; i++) {
-        if (strcmp(origins->items[i].key, key) == 0) {
-            return &origins->items[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(origin, origins->items, origins->count, strcmp(origin->key, key) == 0);
 }
 
 static struct mu_revision_author

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
@@ -304,12 +305,7 @@ is_configured(const struct mu_state *state,
 static bool
 has(const struct mu_removed *list, const char *resource)
 {
-    for (uint32_t i = 0; i < list->count; i++) {
-        if (strcmp(list->items[i].resource, resource) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, list->items, list->count, strcmp(item->resource, resource) == 0);
 }
 
 /* The list of 'state' becomes what 'list' has, copied. */
@@ -336,15 +332,9 @@ put(struct mu_state *state, const struct mu_removed *list)
 static bool
 is_stopping(const struct mu_state *state, const struct mu_state_history *row)
 {
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        const struct mu_pending_op *flight = &state->pending_ops[i];
-
-        if (flight->task == MU_TASK_STOP && flight->node_id == row->node_id &&
-            strcmp(flight->op.resource, row->op.resource) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(flight, state->pending_ops, state->pending_ops_count,
+                  flight->task == MU_TASK_STOP && flight->node_id == row->node_id &&
+                      strcmp(flight->op.resource, row->op.resource) == 0);
 }
 
 /* A resource that is configured again is probed, which is better than a presumption. */

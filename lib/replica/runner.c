@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "model/failcount.h"
 #include "replica/apply_link.h"
@@ -191,12 +192,8 @@ awaits_disks(const struct mu_state *state, const struct mu_state_node *node)
         !mu_apply_may_complete(state)) {
         return false;
     }
-    for (uint32_t i = 0; i < state->members_count; i++) {
-        if (state->members[i].kept_serial < node->remote.kept_serial) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(member, state->members, state->members_count,
+                  member->kept_serial < node->remote.kept_serial);
 }
 
 /* Tells whether 'action' on 'node' would bring a resource to a node that awaits disks. */

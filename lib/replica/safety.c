@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/config_bundle.h"
@@ -391,14 +392,7 @@ is_looked_for(const struct mu_state *state, const struct mu_state_node *node,
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct mu_state_history *row = &history->rows[i];
-
-        if (mu_text_is_instance(row->op.resource, id)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(row, history->rows, history->count, mu_text_is_instance(row->op.resource, id));
 }
 
 static bool
@@ -443,13 +437,9 @@ mu_safety_is_probed_everywhere(const struct mu_config *config, uint32_t primitiv
     if (!config->options.enable_startup_probes) {
         return false;
     }
-    for (uint32_t i = 0; i < config->locations_count; i++) {
-        if (config->locations[i].discovery != MU_DISCOVERY_ALWAYS &&
-            is_about(config, &config->locations[i], primitive)) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(location, config->locations, config->locations_count,
+                   location->discovery != MU_DISCOVERY_ALWAYS &&
+                       is_about(config, location, primitive));
 }
 
 /* Whether 'node' may run the primitive, or an instance of it, without a word of
@@ -495,16 +485,9 @@ has_promoted(const struct mu_state *state, const struct mu_state_node *node,
     const char *id = state->config->resources[primitive].id;
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct mu_state_history *row = &history->rows[i];
-
-        if (row->slot == MU_SLOT_LAST &&
-            mu_text_is_instance(row->op.resource, id) &&
-            may_be_promoted(state, primitive, row)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(row, history->rows, history->count,
+                  row->slot == MU_SLOT_LAST && mu_text_is_instance(row->op.resource, id) &&
+                      may_be_promoted(state, primitive, row));
 }
 
 /* Two databases that both take writes are as bad as one that runs twice: no
@@ -1041,11 +1024,6 @@ mu_safety_is_said_of(const struct mu_state *state, const struct mu_state_node *n
 bool
 mu_safety_has_runs(const struct mu_state *state, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < state->jobs.runs_count; i++) {
-        if (state->jobs.runs[i].node_id == node_id &&
-            !mu_update_is_command(&state->jobs.update, state->jobs.runs[i].job)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(run, state->jobs.runs, state->jobs.runs_count,
+                  run->node_id == node_id && !mu_update_is_command(&state->jobs.update, run->job));
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/rows.h"
 #include "doc/doc.h"
@@ -172,19 +173,7 @@ mu_state_set_zone(struct mu_state *state, const struct mu_zone *zone)
 static uint32_t
 node_position(const struct mu_state *state, uint32_t id)
 {
-    uint32_t low = 0;
-    uint32_t high = state->nodes_count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (state->nodes[middle].id < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(node, state->nodes, state->nodes_count, node->id < id);
 }
 
 const struct mu_state_node *
@@ -204,12 +193,7 @@ mu_state_find_node_by_name(const struct mu_state *state, const char *name)
     if (remote && strcmp(remote->name, name) == 0) {
         return remote;
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (strcmp(state->nodes[i].name, name) == 0) {
-            return &state->nodes[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(node, state->nodes, state->nodes_count, strcmp(node->name, name) == 0);
 }
 
 struct mu_state_node *
@@ -261,12 +245,7 @@ mu_state_add_remote(struct mu_state *state, const char *name, enum mu_remote_kin
 const struct mu_state_member *
 mu_state_find_member(const struct mu_state *state, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < state->members_count; i++) {
-        if (state->members[i].node_id == node_id) {
-            return &state->members[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(member, state->members, state->members_count, member->node_id == node_id);
 }
 
 struct mu_state_member *
@@ -312,19 +291,8 @@ mu_state_is_reachable(const struct mu_state *state, uint32_t node_id)
 static uint32_t
 node_history_position(const struct mu_state *state, uint32_t node_id)
 {
-    uint32_t low = 0;
-    uint32_t high = state->node_histories_count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (state->node_histories[middle].node_id < node_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(history, state->node_histories, state->node_histories_count,
+                          history->node_id < node_id);
 }
 
 static struct mu_state_node_history *
@@ -393,21 +361,10 @@ static uint32_t
 history_find(const struct mu_state_node_history *history, const struct mu_state_history *key,
              bool *ret_found)
 {
-    uint32_t low = 0;
-    uint32_t high = history->count;
+    uint32_t at = MU_LOWER_BOUND(row, history->rows, history->count, history_cmp(row, key) < 0);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (history_cmp(&history->rows[middle], key) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    *ret_found = low < history->count &&
-                 history_cmp(&history->rows[low], key) == 0;
-    return low;
+    *ret_found = at < history->count && history_cmp(&history->rows[at], key) == 0;
+    return at;
 }
 
 static struct mu_state_history *
@@ -493,17 +450,10 @@ static uint32_t
 node_history_forget(struct mu_state_node_history *history,
                     const struct mu_state_filter *filter)
 {
-    uint32_t kept = 0;
-    uint32_t forgotten;
+    uint32_t before = history->count;
 
-    for (uint32_t i = 0; i < history->count; i++) {
-        if (!filter_matches(filter, &history->rows[i])) {
-            history->rows[kept++] = history->rows[i];
-        }
-    }
-    forgotten = history->count - kept;
-    history->count = kept;
-    return forgotten;
+    MU_KEEP_IF(row, history->rows, history->count, !filter_matches(filter, row));
+    return before - history->count;
 }
 
 uint32_t
@@ -545,22 +495,10 @@ mu_state_add_pending_op(struct mu_state *state, uint64_t op_id)
 const struct mu_pending_op *
 mu_state_find_pending_op(const struct mu_state *state, uint64_t op_id)
 {
-    uint32_t low = 0;
-    uint32_t high = state->pending_ops_count;
+    const struct mu_pending_op *ops = state->pending_ops;
+    uint32_t at = MU_LOWER_BOUND(op, ops, state->pending_ops_count, op->op_id < op_id);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (state->pending_ops[middle].op_id == op_id) {
-            return &state->pending_ops[middle];
-        }
-        if (state->pending_ops[middle].op_id < op_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return NULL;
+    return at < state->pending_ops_count && ops[at].op_id == op_id ? &ops[at] : NULL;
 }
 
 struct mu_pending_op *
@@ -672,12 +610,7 @@ mu_state_add_fence(struct mu_state *state, uint64_t op_id)
 struct mu_state_fence *
 mu_state_get_fence(struct mu_state *state, uint64_t op_id)
 {
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        if (state->fences[i].op_id == op_id) {
-            return &state->fences[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(fence, state->fences, state->fences_count, fence->op_id == op_id);
 }
 
 void
@@ -701,29 +634,16 @@ bool
 mu_state_find_request(const struct mu_state *state, uint64_t incarnation,
                       uint64_t request)
 {
-    for (uint32_t i = 0; i < state->requests_count; i++) {
-        if (state->requests[i].incarnation == incarnation &&
-            state->requests[i].request == request) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, state->requests, state->requests_count,
+                  item->incarnation == incarnation && item->request == request);
 }
 
 static struct mu_state_fence *
 fence_find(const struct mu_state *state, uint32_t target_id, bool is_on)
 {
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        struct mu_state_fence *fence = &state->fences[i];
-
-        if (fence->target_id == target_id &&
-            (strcmp(fence->action, "on") == 0) == is_on &&
-            (fence->state == MU_FENCE_RUNNING ||
-             fence->state == MU_FENCE_PAUSING)) {
-            return fence;
-        }
-    }
-    return NULL;
+    return MU_FIND(fence, state->fences, state->fences_count,
+                   fence->target_id == target_id && (strcmp(fence->action, "on") == 0) == is_on &&
+                       (fence->state == MU_FENCE_RUNNING || fence->state == MU_FENCE_PAUSING));
 }
 
 struct mu_state_fence *
@@ -757,12 +677,7 @@ mu_state_set_attribute(struct mu_state *state, struct mu_state_node *node,
 const char *
 mu_state_get_attribute(const struct mu_state_node *node, const char *name)
 {
-    for (uint32_t i = 0; i < node->attributes_count; i++) {
-        if (strcmp(node->attributes[i].name, name) == 0) {
-            return node->attributes[i].value;
-        }
-    }
-    return NULL;
+    return mu_pair_find(node->attributes, node->attributes_count, name);
 }
 
 void

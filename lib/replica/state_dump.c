@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "replica/apply.h"
 #include "replica/job_scene.h"
@@ -93,12 +94,8 @@ others_settle(struct mu_state *state, struct mu_arena *scratch)
 static const struct mu_outcome *
 answer_find(const struct mu_apply *apply)
 {
-    for (size_t i = 0; i < apply->outcomes.count; i++) {
-        if (apply->outcomes.items[i].type == MU_OUTCOME_ANSWER) {
-            return &apply->outcomes.items[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(outcome, apply->outcomes.items, apply->outcomes.count,
+                   outcome->type == MU_OUTCOME_ANSWER);
 }
 
 int

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/rows.h"
 #include "replica/state.h"
 
@@ -20,19 +21,9 @@ void
 mu_state_measure(struct mu_state *state, const struct mu_state_duration *seen)
 {
     struct mu_state_duration *row;
-    uint32_t at = 0;
-    uint32_t high = state->durations_count;
+    uint32_t at = MU_LOWER_BOUND(other, state->durations, state->durations_count,
+                                 duration_cmp(other, seen->name, seen->task) < 0);
 
-    while (at < high) {
-        uint32_t middle = at + (high - at) / 2;
-
-        if (duration_cmp(&state->durations[middle], seen->name, seen->task) <
-            0) {
-            at = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     if (at == state->durations_count ||
         duration_cmp(&state->durations[at], seen->name, seen->task) != 0) {
         MU_ROWS_ROOM(state->arena, state->durations, state->durations_count,
@@ -56,16 +47,7 @@ mu_state_measure(struct mu_state *state, const struct mu_state_duration *seen)
 void
 mu_state_forget_durations(struct mu_state *state)
 {
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < state->durations_count; i++) {
-        const struct mu_state_duration *row = &state->durations[i];
-
-        if (mu_state_find_primitive(state->config, row->name) !=
-                MU_CONFIG_NONE ||
-            mu_state_find_node_by_name(state, row->name)) {
-            state->durations[kept++] = *row;
-        }
-    }
-    state->durations_count = kept;
+    MU_KEEP_IF(row, state->durations, state->durations_count,
+               mu_state_find_primitive(state->config, row->name) != MU_CONFIG_NONE ||
+                   mu_state_find_node_by_name(state, row->name));
 }

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "replica/state.h"
 
 static int
@@ -42,33 +43,16 @@ mu_state_put_lock(struct mu_state *state, const struct mu_state_lock *lock)
 bool
 mu_state_end_locks(struct mu_state *state, uint32_t node_id, const char *resource)
 {
-    uint32_t kept = 0;
-    bool is_any;
+    uint32_t before = state->locks_count;
 
-    for (uint32_t i = 0; i < state->locks_count; i++) {
-        const struct mu_state_lock *lock = &state->locks[i];
-
-        if (lock->node_id != node_id ||
-            (resource && strcmp(lock->resource, resource) != 0)) {
-            state->locks[kept++] = *lock;
-        }
-    }
-    is_any = kept < state->locks_count;
-    state->locks_count = kept;
-    return is_any;
+    MU_KEEP_IF(lock, state->locks, state->locks_count,
+               lock->node_id != node_id || (resource && strcmp(lock->resource, resource) != 0));
+    return state->locks_count < before;
 }
 
 void
 mu_state_forget_locks(struct mu_state *state)
 {
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < state->locks_count; i++) {
-        if (mu_state_find_primitive(state->config,
-                                     state->locks[i].resource) !=
-            MU_CONFIG_NONE) {
-            state->locks[kept++] = state->locks[i];
-        }
-    }
-    state->locks_count = kept;
+    MU_KEEP_IF(lock, state->locks, state->locks_count,
+               mu_state_find_primitive(state->config, lock->resource) != MU_CONFIG_NONE);
 }

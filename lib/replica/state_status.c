@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/drain_mark.h"
@@ -372,16 +373,10 @@ is_replaced(const struct mu_state *state, const struct mu_state_history *row)
         row->status == MU_OP_STATUS_PENDING || row->rc != MU_RC_OK) {
         return false;
     }
-    for (uint32_t i = 0; i < state->durations_count; i++) {
-        const struct mu_state_duration *last = &state->durations[i];
-
-        if (last->task == MU_TASK_PROMOTE && last->call_id > row->call_id &&
-            mu_state_find_primitive(state->config, last->name) ==
-                mu_state_find_primitive(state->config, row->op.resource)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(last, state->durations, state->durations_count,
+                  last->task == MU_TASK_PROMOTE && last->call_id > row->call_id &&
+                      mu_state_find_primitive(state->config, last->name) ==
+                          mu_state_find_primitive(state->config, row->op.resource));
 }
 
 /* Adds each MU_DRAIN_MARK_REPLACED to the attributes, which stay sorted. */
@@ -706,15 +701,9 @@ mu_state_find_renamed(const struct mu_state *state, const struct mu_state_node *
         return NULL;
     }
     mu_text_format(id, sizeof(id), "%u", node->id);
-    for (uint32_t i = 0; i < config->nodes_count; i++) {
-        const struct mu_config_node *entry = &config->nodes[i];
-
-        if (entry->kind == MU_NODE_MEMBER && entry->id && strcmp(entry->id, id) == 0 &&
-            !mu_state_find_node_by_name(state, entry->name)) {
-            return entry;
-        }
-    }
-    return NULL;
+    return MU_FIND(entry, config->nodes, config->nodes_count,
+                   entry->kind == MU_NODE_MEMBER && entry->id && strcmp(entry->id, id) == 0 &&
+                       !mu_state_find_node_by_name(state, entry->name));
 }
 
 const struct mu_status_node *

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/status_edit.h"
 #include "model/ticket_edit.h"
@@ -16,12 +17,7 @@ static const int64_t EXPIRY_S_MAX = INT64_MAX / 2000;
 static struct mu_status_ticket *
 ticket_find(const struct mu_state *state, const char *id)
 {
-    for (uint32_t i = 0; i < state->tickets_count; i++) {
-        if (strcmp(state->tickets[i].id, id) == 0) {
-            return &state->tickets[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(ticket, state->tickets, state->tickets_count, strcmp(ticket->id, id) == 0);
 }
 
 /* The rows are copied: snapshots of the state share them. */

@@ -127,4 +127,9 @@ int64_t mu_action_timeout_removed(struct mu_sched *sched,
 bool mu_action_is_in_plan(const struct mu_sched *sched,
                           const struct mu_sched_action *action);
 
+/* Declares 'action', and loops over all that mu_action_find() and mu_action_find_next() return. */
+#define MU_ACTION_FOREACH(action, resource, key, node) \
+    for (struct mu_sched_action *(action) = mu_action_find(resource, key, node); (action); \
+         (action) = mu_action_find_next(action))
+
 #endif /* MU_SCHED_ACTION_H */

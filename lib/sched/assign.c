@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/rule.h"
 #include "sched/action.h"
@@ -12,12 +13,7 @@
 struct mu_amount *
 mu_assign_amount_find(const struct mu_amounts *amounts, const char *name)
 {
-    for (uint32_t i = 0; i < amounts->count; i++) {
-        if (strcmp(amounts->items[i].name, name) == 0) {
-            return &amounts->items[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(amount, amounts->items, amounts->count, strcmp(amount->name, name) == 0);
 }
 
 /* Books 'resource' onto 'node' (or, with 'is_release', off it again). */

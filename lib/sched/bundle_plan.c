@@ -108,12 +108,8 @@ static void
 connection_probes_order(struct mu_sched *sched, const struct mu_sched_replica *replica)
 {
     for (struct mu_sched_action *probe = replica->connection->probes; probe; probe = probe->next) {
-        mu_order_add(sched, &(struct mu_ordering){
-                                .first_resource = replica->container,
-                                .first_key = mu_key(MU_VERB_START),
-                                .then = probe,
-                                .flags = MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_UNLESS_STOPPING,
-                            });
+        mu_order_after(sched, probe, replica->container, MU_VERB_START,
+                       MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_UNLESS_STOPPING);
     }
 }
 
@@ -132,10 +128,7 @@ container_probes_order(struct mu_sched *sched, struct mu_sched_resource *contain
         for (struct mu_sched_action *probe = bundle->children[i]->probes;
              probe && bundle->children[i] != container; probe = probe->next) {
             if (!start) {
-                mu_order_add(sched, &(struct mu_ordering){.first = probe,
-                                                          .then_resource = container,
-                                                          .then_key = mu_key(MU_VERB_START),
-                                                          .flags = MU_ORDER_ORDERED});
+                mu_order_before(sched, probe, container, MU_VERB_START, MU_ORDER_ORDERED);
             } else if (probe->node == start->node || container->running_on.count > 0) {
                 (void)mu_order_edge(sched, probe, start, MU_ORDER_ORDERED | MU_ORDER_SAME_NODE);
             }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
@@ -53,14 +54,9 @@ is_configured(const struct past *past)
     const struct mu_config_resource *config =
         &past->sched->config->resources[past->resource->config];
 
-    for (uint32_t i = 0; i < config->ops_count; i++) {
-        if (config->ops[i].interval_ms == past->op->key.interval_ms &&
-            !config->ops[i].is_off &&
-            strcmp(config->ops[i].name, past->op->key.name) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(op, config->ops, config->ops_count,
+                  op->interval_ms == past->op->key.interval_ms && !op->is_off &&
+                      strcmp(op->name, past->op->key.name) == 0);
 }
 
 enum mu_change
@@ -133,18 +129,10 @@ reload_schedule(const struct past *past)
     resource->is_reload = true;
     reload = mu_action_of(sched, resource, MU_VERB_RELOAD, past->node, true);
     mu_explain_changed(sched, reload, past->node, past->op);
-    mu_order_add(sched,
-                 &(struct mu_ordering){.first = reload,
-                                       .then_resource = resource,
-                                       .then_key = mu_key(MU_VERB_STOP),
-                                       .flags = MU_ORDER_ORDERED |
-                                                MU_ORDER_THEN_CANCELS_FIRST});
-    mu_order_add(sched,
-                 &(struct mu_ordering){.first = reload,
-                                       .then_resource = resource,
-                                       .then_key = mu_key(MU_VERB_DEMOTE),
-                                       .flags = MU_ORDER_ORDERED |
-                                                MU_ORDER_THEN_CANCELS_FIRST});
+    mu_order_before(sched, reload, resource, MU_VERB_STOP,
+                    MU_ORDER_ORDERED | MU_ORDER_THEN_CANCELS_FIRST);
+    mu_order_before(sched, reload, resource, MU_VERB_DEMOTE,
+                    MU_ORDER_ORDERED | MU_ORDER_THEN_CANCELS_FIRST);
 }
 
 /* The start becomes required, wherever it will be. */
@@ -323,10 +311,7 @@ failcount_clear(struct mu_sched *sched, struct mu_sched_resource *resource,
         mu_change_clear_failcount(sched, resource, node);
 
     mu_explain_cause(sched, action, "it is no longer in the configuration");
-    mu_order_add(sched, &(struct mu_ordering){.first = action,
-                                              .then_resource = resource,
-                                              .then_key = mu_key(MU_VERB_STOP),
-                                              .flags = MU_ORDER_ORDERED});
+    mu_order_before(sched, action, resource, MU_VERB_STOP, MU_ORDER_ORDERED);
 }
 
 /* Histories of what left the configuration are forgotten. */

@@ -463,12 +463,8 @@ chain_link(struct mu_sched *sched, const struct mu_sched_resource *first,
     }
     done =
         first->kind == MU_RESOURCE_PRIMITIVE ? verb : mu_action_done_verb(verb);
-    for (struct mu_sched_action *end =
-             mu_action_find(first, mu_key(done), MU_STATE_NONE);
-         end; end = mu_action_find_next(end)) {
-        for (struct mu_sched_action *begin =
-                 mu_action_find(then, mu_key(verb), MU_STATE_NONE);
-             begin; begin = mu_action_find_next(begin)) {
+    MU_ACTION_FOREACH (end, first, mu_key(done), MU_STATE_NONE) {
+        MU_ACTION_FOREACH (begin, then, mu_key(verb), MU_STATE_NONE) {
             (void)mu_order_edge(sched, end, begin, MU_ORDER_ORDERED);
         }
     }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
@@ -51,21 +52,11 @@ static void
 sorted_insert(struct mu_sched *sched, struct mu_colocations *list,
               struct mu_colocation *colocation, bool is_by_dependent)
 {
-    size_t at = 0;
-    size_t end = list->list.count;
+    size_t at = MU_LOWER_BOUND(other, list->list.items, list->list.count,
+                               is_by_dependent
+                                   ? resources_cmp(colocation->dependent, (*other)->dependent) > 0
+                                   : resources_cmp(colocation->primary, (*other)->primary) > 0);
 
-    while (at < end) {
-        size_t middle = at + (end - at) / 2;
-
-        if (resources_cmp(
-                is_by_dependent ? colocation->dependent : colocation->primary,
-                is_by_dependent ? list->list.items[middle]->dependent
-                                : list->list.items[middle]->primary) > 0) {
-            at = middle + 1;
-        } else {
-            end = middle;
-        }
-    }
     (void)mu_vec_add(sched->arena, &list->list);
     memmove(&list->list.items[at + 1], &list->list.items[at],
             (list->list.count - 1 - at) * sizeof(*list->list.items));

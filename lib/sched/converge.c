@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/converge.h"
 
+#include "base/array.h"
 #include "sched/bare.h"
 #include "sched/inject_plan.h"
 
@@ -62,14 +63,9 @@ restless_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 static bool
 is_circle(const struct mu_plan *plan, const bool *is_restless)
 {
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_work(&plan->actions[i]) &&
-            (plan->actions[i].primitive == MU_PLAN_NONE ||
-             !is_restless[plan->actions[i].primitive])) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(action, plan->actions, plan->actions_count,
+                   is_work(action) &&
+                       (action->primitive == MU_PLAN_NONE || !is_restless[action->primitive]));
 }
 
 /* Puts what is into the place of what would be, for all that 'plan' works on.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/explain.h"
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/device.h"
@@ -93,12 +94,7 @@ mu_explain_blank(struct mu_sched *sched)
 static bool
 is_banned_everywhere(const struct mu_sched *sched, const int32_t *scores)
 {
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (scores[i] != -MU_SCORE_INFINITY) {
-            return false;
-        }
-    }
-    return true;
+    return MU_ALL(score, scores, sched->nodes_count, *score == -MU_SCORE_INFINITY);
 }
 
 void

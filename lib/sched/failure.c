@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/failcount.h"
 #include "sched/action.h"
@@ -115,19 +116,9 @@ entry_first(const struct mu_sched *sched, uint32_t node, const char *name)
 {
     const struct mu_sched_failcount wanted = {.name = name,
                                               .name_length = strlen(name)};
-    size_t low = 0;
-    size_t high = sched->failcounts[node].count;
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (entry_cmp(&sched->failcounts[node].items[middle], &wanted) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(entry, sched->failcounts[node].items, sched->failcounts[node].count,
+                          entry_cmp(entry, &wanted) < 0);
 }
 
 static bool

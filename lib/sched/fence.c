@@ -514,18 +514,10 @@ mu_fence_unfence_order(struct mu_sched *sched,
             continue;
         }
         unfence = unfence_get(sched, i);
-        mu_order_add(sched,
-                     &(struct mu_ordering){.first_resource = resource,
-                                           .first_key = mu_key(MU_VERB_STOP),
-                                           .then = unfence,
-                                           .flags = MU_ORDER_ORDERED |
-                                                    MU_ORDER_SAME_NODE});
-        mu_order_add(sched, &(struct mu_ordering){
-                                .first = unfence,
-                                .then_resource = resource,
-                                .then_key = mu_key(MU_VERB_START),
-                                .flags = MU_ORDER_FIRST_IMPLIES_SAME_NODE_THEN |
-                                         MU_ORDER_SAME_NODE});
+        mu_order_after(sched, unfence, resource, MU_VERB_STOP,
+                       MU_ORDER_ORDERED | MU_ORDER_SAME_NODE);
+        mu_order_before(sched, unfence, resource, MU_VERB_START,
+                        MU_ORDER_FIRST_IMPLIES_SAME_NODE_THEN | MU_ORDER_SAME_NODE);
     }
 }
 

@@ -212,11 +212,7 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
         struct mu_sched_resource *clone = mu_state_clone_of(resource);
 
         action->expected_rc = RC_NOT_RUNNING;
-        mu_order_add(sched, &(struct mu_ordering){
-                                .first = action,
-                                .then_resource = clone ? clone : resource,
-                                .then_key = mu_key(MU_VERB_START),
-                                .flags = MU_ORDER_ORDERED});
+        mu_order_before(sched, action, clone ? clone : resource, MU_VERB_START, MU_ORDER_ORDERED);
     }
     mu_explain_cause(sched, action, "the operation is already in progress");
     if (is_conflicting(verb)) {

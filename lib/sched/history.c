@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/names.h"
 #include "sched/action.h"
@@ -411,17 +412,10 @@ has_recovered(const struct mu_history *history)
 {
     const struct mu_status_op *failed = history->op;
 
-    for (uint32_t i = 0; i < history->known->ops_count; i++) {
-        const struct mu_status_op *op = &history->known->ops[i];
-
-        if (op != failed && op->call_id >= failed->call_id &&
-            op->key.interval_ms == failed->key.interval_ms &&
-            op->rc == op->expected_rc &&
-            mu_text_equal(op->key.name, failed->key.name)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(op, history->known->ops, history->known->ops_count,
+                  op != failed && op->call_id >= failed->call_id &&
+                      op->key.interval_ms == failed->key.interval_ms && op->rc == op->expected_rc &&
+                      mu_text_equal(op->key.name, failed->key.name));
 }
 
 /* An agent that is missing cannot be started, and after a try could not be
@@ -465,23 +459,10 @@ move_read(const struct mu_history *history, struct move *move)
 const struct mu_status_resource *
 mu_history_find(const struct mu_status_node *node, const char *id)
 {
-    uint32_t low = 0;
-    uint32_t high = node->resources_count;
+    const struct mu_status_resource *all = node->resources;
+    uint32_t at = MU_LOWER_BOUND(one, all, node->resources_count, strcmp(one->id, id) < 0);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = strcmp(node->resources[middle].id, id);
-
-        if (order == 0) {
-            return &node->resources[middle];
-        }
-        if (order < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return NULL;
+    return at < node->resources_count && mu_text_equal(all[at].id, id) ? &all[at] : NULL;
 }
 
 static bool
@@ -1066,12 +1047,7 @@ op_replay(struct mu_history *history)
 static bool
 has_recurring(const struct mu_status_resource *known)
 {
-    for (uint32_t i = 0; i < known->ops_count; i++) {
-        if (known->ops[i].key.interval_ms != 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(op, known->ops, known->ops_count, op->key.interval_ms != 0);
 }
 
 /* Makes recurring monitors that run known as actions that need not be done
@@ -1229,9 +1205,7 @@ state_apply(struct mu_history *history)
     if (resource->role > MU_ROLE_STOPPED) {
         active_apply(history, answer);
     } else {
-        for (struct mu_sched_action *stop =
-                 mu_action_find(resource, mu_key(MU_VERB_STOP), history->node);
-             stop; stop = mu_action_find_next(stop)) {
+        MU_ACTION_FOREACH (stop, resource, mu_key(MU_VERB_STOP), history->node) {
             if (stop->node == history->node) {
                 stop->flags |= MU_FLAG_OPTIONAL;
             }

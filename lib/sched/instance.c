@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "sched/assign.h"
 #include "sched/bundle.h"
@@ -15,16 +16,8 @@
 void
 mu_instance_sort_by_number(struct mu_sched_resource *clone)
 {
-    for (uint32_t i = 1; i < clone->children_count; i++) {
-        struct mu_sched_resource *instance = clone->children[i];
-        uint32_t at = i;
-
-        while (at > 0 && clone->children[at - 1]->number > instance->number) {
-            clone->children[at] = clone->children[at - 1];
-            at--;
-        }
-        clone->children[at] = instance;
-    }
+    MU_INSERTION_SORT(left, right, clone->children, clone->children_count,
+                      left->number > right->number);
     mu_state_note_place(clone); /* Their order counts as well. */
 }
 
@@ -204,17 +197,8 @@ void
 mu_instance_sort(struct mu_sched *sched, struct mu_sched_resource *clone)
 {
     mu_instance_sort_by_number(clone);
-    for (uint32_t i = 1; i < clone->children_count; i++) {
-        struct mu_sched_resource *instance = clone->children[i];
-        uint32_t at = i;
-
-        while (at > 0 &&
-               placed_cmp(sched, clone->children[at - 1], instance) > 0) {
-            clone->children[at] = clone->children[at - 1];
-            at--;
-        }
-        clone->children[at] = instance;
-    }
+    MU_INSERTION_SORT(previous, instance, clone->children, clone->children_count,
+                      placed_cmp(sched, previous, instance) > 0);
     mu_state_note_place(clone); /* Their order counts as well. */
 }
 
@@ -317,12 +301,7 @@ clone_is_blocked(const struct mu_sched_resource *instance)
     if (instance->is_blocked) {
         return true;
     }
-    for (uint32_t i = 0; i < instance->children_count; i++) {
-        if (clone_is_blocked(instance->children[i])) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(child, instance->children, instance->children_count, clone_is_blocked(*child));
 }
 
 static struct mu_sched_resource *

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
@@ -231,13 +232,8 @@ is_same_round(const struct hearing *one, const struct hearing *other)
 static bool
 is_round_begun(const struct hearings *hearings, const struct hearing *hearing)
 {
-    for (uint32_t i = 0; i < hearings->count; i++) {
-        if (hearings->items[i].notice->op_id != 0 &&
-            is_same_round(&hearings->items[i], hearing)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, hearings->items, hearings->count,
+                  item->notice->op_id != 0 && is_same_round(item, hearing));
 }
 
 /* What each of the first lists is about. */
@@ -324,29 +320,17 @@ static struct mu_news_entry *
 entry_find(const struct mu_news *news, enum mu_news_list list, const char *id,
            const char *node)
 {
-    for (size_t i = 0; i < news->lists[list].count; i++) {
-        struct mu_news_entry *entry = &news->lists[list].items[i];
-
-        if (entry->node && node && strcmp(entry->node, node) == 0 &&
-            is_same_name(news, entry->id, id)) {
-            return entry;
-        }
-    }
-    return NULL;
+    return MU_FIND(entry, news->lists[list].items, news->lists[list].count,
+                   entry->node && node && strcmp(entry->node, node) == 0 &&
+                       is_same_name(news, entry->id, id));
 }
 
 /* Whether 'id' is what somebody is called who has just stopped. */
 static bool
 is_stopped(const struct mu_news *news, const char *id)
 {
-    for (size_t i = 0; i < news->lists[MU_NEWS_STOP].count; i++) {
-        const struct mu_news_entry *entry = &news->lists[MU_NEWS_STOP].items[i];
-
-        if (entry->has_ended && strcmp(entry->id, id) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(entry, news->lists[MU_NEWS_STOP].items, news->lists[MU_NEWS_STOP].count,
+                  entry->has_ended && strcmp(entry->id, id) == 0);
 }
 
 /* An instance like 'id' that is nowhere, and stands for one that has stopped;
@@ -702,10 +686,7 @@ news_write(struct mu_news *news)
     roles_collect(news, news->clone);
     stopped_collect(news);
     for (unsigned i = 0; i < MU_NEWS_LISTS_COUNT; i++) {
-        if (news->lists[i].count > 1) {
-            qsort(news->lists[i].items, news->lists[i].count,
-                  sizeof(struct mu_news_entry), entry_cmp);
-        }
+        MU_SORT(news->lists[i].items, news->lists[i].count, entry_cmp);
     }
     for (unsigned i = 0; i < KEYS_COUNT; i++) {
         meta[i] = (struct mu_pair){
@@ -935,15 +916,9 @@ resource_notify(const struct mu_news *news, struct mu_sched_resource *resource,
 static bool
 is_round_over(const struct hearings *hearings, const struct hearing *hearing)
 {
-    for (uint32_t i = 0; i < hearings->count; i++) {
-        const struct hearing *other = &hearings->items[i];
-
-        if (is_same_round(other, hearing) && !other->notice->has_ended &&
-            (other->is_there || other->notice->op_id != 0)) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(other, hearings->items, hearings->count,
+                   is_same_round(other, hearing) && !other->notice->has_ended &&
+                       (other->is_there || other->notice->op_id != 0));
 }
 
 /* The notification as it was made, or begun, under the plan before. */

@@ -395,6 +395,26 @@ mu_order_make(struct mu_sched *sched)
 }
 
 void
+mu_order_before(struct mu_sched *sched, struct mu_sched_action *action,
+                struct mu_sched_resource *resource, enum mu_verb verb, uint32_t flags)
+{
+    mu_order_add(sched, &(struct mu_ordering){.first = action,
+                                              .then_resource = resource,
+                                              .then_key = mu_key(verb),
+                                              .flags = flags});
+}
+
+void
+mu_order_after(struct mu_sched *sched, struct mu_sched_action *action,
+               struct mu_sched_resource *resource, enum mu_verb verb, uint32_t flags)
+{
+    mu_order_add(sched, &(struct mu_ordering){.first_resource = resource,
+                                              .first_key = mu_key(verb),
+                                              .then = action,
+                                              .flags = flags});
+}
+
+void
 mu_order_ends(struct mu_sched *sched, struct mu_order_end first,
               struct mu_order_end then, uint32_t flags)
 {

@@ -33,6 +33,12 @@ mu_order_end(struct mu_sched_resource *resource, enum mu_verb verb)
 void mu_order_ends(struct mu_sched *sched, struct mu_order_end first,
                    struct mu_order_end then, uint32_t flags);
 
+/* Orders 'action' before or after the actions of 'resource' that have 'verb'. */
+void mu_order_before(struct mu_sched *sched, struct mu_sched_action *action,
+                     struct mu_sched_resource *resource, enum mu_verb verb, uint32_t flags);
+void mu_order_after(struct mu_sched *sched, struct mu_sched_action *action,
+                    struct mu_sched_resource *resource, enum mu_verb verb, uint32_t flags);
+
 /* Makes an edge at once. Returns false if there is one that was made with any
  * of 'flags'. */
 bool mu_order_edge(struct mu_sched *sched, struct mu_sched_action *first,

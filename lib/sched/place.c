@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/assign.h"
@@ -90,17 +91,8 @@ placement_sort(struct mu_sched *sched)
         scores[i] = sched->nodes[i].score;
     }
     (void)mu_assign_sort_nodes(sched, scores, MU_STATE_NONE, nodes);
-    for (size_t i = 1; i < sched->top.count; i++) {
-        struct mu_sched_resource *resource = sched->top.items[i];
-        size_t at = i;
-
-        while (at > 0 && resources_cmp(sched, sched->top.items[at - 1],
-                                       resource, nodes) > 0) {
-            sched->top.items[at] = sched->top.items[at - 1];
-            at--;
-        }
-        sched->top.items[at] = resource;
-    }
+    MU_INSERTION_SORT(previous, resource, sched->top.items, sched->top.count,
+                      resources_cmp(sched, previous, resource, nodes) > 0);
 }
 
 static void
@@ -193,12 +185,7 @@ static bool
 company_has(const struct company *company,
             const struct mu_sched_resource *resource)
 {
-    for (size_t i = 0; i < company->list.count; i++) {
-        if (company->list.items[i] == resource) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, company->list.items, company->list.count, *item == resource);
 }
 
 /* Everything that must be where 'resource' is. Each resource enters once: the
@@ -679,12 +666,8 @@ mu_place_order(struct mu_sched *sched, struct mu_sched_resource *resource)
         return;
     }
     for (size_t i = 0; i < resource->running_on.count; i++) {
-        mu_order_add(sched, &(struct mu_ordering){
-                                .first_resource = resource,
-                                .first_key = mu_key(MU_VERB_STOP),
-                                .then = load_stopped(
-                                    sched, resource->running_on.items[i]),
-                                .flags = MU_ORDER_ON_TARGET});
+        mu_order_after(sched, load_stopped(sched, resource->running_on.items[i]), resource,
+                       MU_VERB_STOP, MU_ORDER_ON_TARGET);
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         struct mu_sched_action *action;
@@ -693,15 +676,7 @@ mu_place_order(struct mu_sched *sched, struct mu_sched_resource *resource)
             continue;
         }
         action = load_stopped(sched, i);
-        mu_order_add(sched,
-                     &(struct mu_ordering){.first = action,
-                                           .then_resource = resource,
-                                           .then_key = mu_key(MU_VERB_START),
-                                           .flags = MU_ORDER_ON_TARGET});
-        mu_order_add(
-            sched, &(struct mu_ordering){.first = action,
-                                         .then_resource = resource,
-                                         .then_key = mu_key(MU_VERB_MIGRATE_TO),
-                                         .flags = MU_ORDER_ON_TARGET});
+        mu_order_before(sched, action, resource, MU_VERB_START, MU_ORDER_ON_TARGET);
+        mu_order_before(sched, action, resource, MU_VERB_MIGRATE_TO, MU_ORDER_ON_TARGET);
     }
 }

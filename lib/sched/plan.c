@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/plan.h"
 
+#include "base/array.h"
+
 const char *
 mu_plan_task_name(enum mu_task task)
 {
@@ -37,12 +39,7 @@ mu_plan_word(enum mu_task task, const char *op_name)
 bool
 mu_plan_is_empty(const struct mu_plan *plan)
 {
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (plan->actions[i].kind != MU_ACTION_PSEUDO) {
-            return false;
-        }
-    }
-    return true;
+    return MU_ALL(action, plan->actions, plan->actions_count, action->kind == MU_ACTION_PSEUDO);
 }
 
 bool

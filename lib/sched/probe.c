@@ -97,15 +97,9 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
          * not stopped for that. */
         flags |= MU_ORDER_UNRUNNABLE_BLOCKS;
     }
-    mu_order_add(sched, &(struct mu_ordering){.first = probe,
-                                              .then_resource = starting,
-                                              .then_key = mu_key(MU_VERB_START),
-                                              .flags = flags});
+    mu_order_before(sched, probe, starting, MU_VERB_START, flags);
     if (starting->is_reload) {
-        mu_order_add(sched, &(struct mu_ordering){.first = probe,
-                                                  .then_resource = starting,
-                                                  .then_key = mu_key(MU_VERB_RELOAD),
-                                                  .flags = MU_ORDER_ORDERED});
+        mu_order_before(sched, probe, starting, MU_VERB_RELOAD, MU_ORDER_ORDERED);
     }
     return true;
 }

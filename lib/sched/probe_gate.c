@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/vec.h"
 
@@ -195,17 +196,10 @@ has_restart(const struct gating *gating, const struct mu_action *action)
 {
     const struct mu_plan *plan = gating->plan;
 
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *other = &plan->actions[i];
-
-        if (other->kind == MU_ACTION_RESOURCE &&
-            (other->task == MU_TASK_START ||
-             other->task == MU_TASK_MIGRATE_FROM) &&
-            strcmp(other->op.resource, action->op.resource) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(other, plan->actions, plan->actions_count,
+                  other->kind == MU_ACTION_RESOURCE &&
+                      (other->task == MU_TASK_START || other->task == MU_TASK_MIGRATE_FROM) &&
+                      strcmp(other->op.resource, action->op.resource) == 0);
 }
 
 static uint32_t

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
@@ -530,17 +531,8 @@ instances_sort(const struct casting *casting)
             instance->promotion = casting->scores[node];
         }
     }
-    for (uint32_t i = 1; i < clone->children_count; i++) {
-        struct mu_sched_resource *instance = clone->children[i];
-        uint32_t at = i;
-
-        while (at > 0 &&
-               instances_cmp(sched, clone->children[at - 1], instance) > 0) {
-            clone->children[at] = clone->children[at - 1];
-            at--;
-        }
-        clone->children[at] = instance;
-    }
+    MU_INSERTION_SORT(previous, instance, clone->children, clone->children_count,
+                      instances_cmp(sched, previous, instance) > 0);
     mu_state_note_place(clone); /* Their order counts as well. */
     clone->is_merging = false;
 }

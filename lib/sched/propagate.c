@@ -116,9 +116,7 @@ action_block(struct mu_sched *sched, struct mu_sched_resource *resource,
                             ? MU_VERB_PROMOTE
                             : MU_VERB_START;
 
-    for (struct mu_sched_action *action =
-             mu_action_find(resource, mu_key(verb), MU_STATE_NONE);
-         action; action = mu_action_find_next(action)) {
+    MU_ACTION_FOREACH (action, resource, mu_key(verb), MU_STATE_NONE) {
         if (mu_action_has(action, MU_FLAG_RUNNABLE)) {
             mu_action_clear(action, MU_FLAG_RUNNABLE);
             mu_explain_block(sched, action, blocker, colocation->id, true);
@@ -1181,9 +1179,7 @@ promote_find(struct mu_sched_resource *resource)
             return found;
         }
     }
-    for (struct mu_sched_action *promote =
-             mu_action_find(resource, mu_key(MU_VERB_PROMOTE), MU_STATE_NONE);
-         promote; promote = mu_action_find_next(promote)) {
+    MU_ACTION_FOREACH (promote, resource, mu_key(MU_VERB_PROMOTE), MU_STATE_NONE) {
         if (is_done(promote) && !promote->in_flight && resource->is_managed) {
             return promote;
         }

@@ -167,11 +167,7 @@ inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
         if (resource->next_role == MU_ROLE_STARTED ||
             resource->next_role == MU_ROLE_UNPROMOTED) {
             /* It would take the start for a rogue copy. */
-            mu_order_add(sched, &(struct mu_ordering){
-                                    .first = cancel,
-                                    .then_resource = resource,
-                                    .then_key = mu_key(MU_VERB_START),
-                                    .flags = MU_ORDER_UNRUNNABLE_BLOCKS});
+            mu_order_before(sched, cancel, resource, MU_VERB_START, MU_ORDER_UNRUNNABLE_BLOCKS);
         }
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
@@ -214,11 +210,7 @@ wrong_role_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     mu_explain_cause(sched, cancel,
                      "the monitor is for a role that the resource is leaving");
     if (after != MU_VERB_NONE) {
-        mu_order_add(
-            sched, &(struct mu_ordering){.first = cancel,
-                                         .then_resource = resource,
-                                         .then_key = mu_key(after),
-                                         .flags = MU_ORDER_UNRUNNABLE_BLOCKS});
+        mu_order_before(sched, cancel, resource, after, MU_ORDER_UNRUNNABLE_BLOCKS);
     }
 }
 
@@ -226,30 +218,18 @@ static void
 active_order(struct mu_sched *sched, struct mu_sched_resource *resource,
              struct mu_sched_action *action)
 {
-    mu_order_add(sched,
-                 &(struct mu_ordering){.first_resource = resource,
-                                       .first_key = mu_key(MU_VERB_START),
-                                       .then = action,
-                                       .flags = MU_ORDER_FIRST_IMPLIES_THEN |
-                                                MU_ORDER_UNRUNNABLE_BLOCKS});
-    mu_order_add(sched,
-                 &(struct mu_ordering){.first_resource = resource,
-                                       .first_key = mu_key(MU_VERB_RELOAD),
-                                       .then = action,
-                                       .flags = MU_ORDER_FIRST_IMPLIES_THEN |
-                                                MU_ORDER_UNRUNNABLE_BLOCKS});
+    mu_order_after(sched, action, resource, MU_VERB_START,
+                   MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS);
+    mu_order_after(sched, action, resource, MU_VERB_RELOAD,
+                   MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS);
     if (resource->next_role == MU_ROLE_PROMOTED ||
         resource->role == MU_ROLE_PROMOTED) {
         enum mu_verb verb = resource->next_role == MU_ROLE_PROMOTED
                                 ? MU_VERB_PROMOTE
                                 : MU_VERB_DEMOTE;
 
-        mu_order_add(
-            sched, &(struct mu_ordering){.first_resource = resource,
-                                         .first_key = mu_key(verb),
-                                         .then = action,
-                                         .flags = MU_ORDER_ORDERED |
-                                                  MU_ORDER_UNRUNNABLE_BLOCKS});
+        mu_order_after(sched, action, resource, verb,
+                       MU_ORDER_ORDERED | MU_ORDER_UNRUNNABLE_BLOCKS);
     }
 }
 

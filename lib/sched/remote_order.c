@@ -55,20 +55,7 @@ static void
 after_start(struct mu_sched *sched, struct mu_sched_resource *resource,
             struct mu_sched_action *action, uint32_t flags)
 {
-    mu_order_add(sched, &(struct mu_ordering){.first_resource = resource,
-                                              .first_key = mu_key(MU_VERB_START),
-                                              .then = action,
-                                              .flags = MU_ORDER_UNRUNNABLE_BLOCKS | flags});
-}
-
-static void
-before_stop(struct mu_sched *sched, struct mu_sched_action *action,
-            struct mu_sched_resource *resource, uint32_t flags)
-{
-    mu_order_add(sched, &(struct mu_ordering){.first = action,
-                                              .then_resource = resource,
-                                              .then_key = mu_key(MU_VERB_STOP),
-                                              .flags = flags});
+    mu_order_after(sched, action, resource, MU_VERB_START, MU_ORDER_UNRUNNABLE_BLOCKS | flags);
 }
 
 /* Both halves of a live migration need the connection that a stop would use. */
@@ -95,7 +82,7 @@ machine_stop_order(struct mu_sched *sched, struct mu_sched_action *action, enum 
     if (reach == REACH_FAILED) {
         mu_node_state_set_unreachable(sched, action->node);
     } else if (reach == REACH_ALIVE || connection->next_role == MU_ROLE_STOPPED) {
-        before_stop(sched, action, connection, MU_ORDER_THEN_IMPLIES_FIRST);
+        mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_THEN_IMPLIES_FIRST);
     } else {
         after_start(sched, connection, action, 0);
     }
@@ -127,7 +114,7 @@ machine_order(struct mu_sched *sched, struct mu_sched_action *action)
     } else if (mu_key_interval_ms(action->key) > 0) {
         after_start(sched, connection, action, recurring_flags(node));
     } else if (reach == REACH_STOPPED && connection->running_on.count > 0) {
-        before_stop(sched, action, connection, MU_ORDER_UNRUNNABLE_BLOCKS);
+        mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_UNRUNNABLE_BLOCKS);
     } else {
         if (verb == MU_VERB_MONITOR && reach == REACH_FAILED) {
             mu_node_state_set_unreachable(sched, action->node);
@@ -156,10 +143,10 @@ guest_order(struct mu_sched *sched, struct mu_sched_action *action)
         after_start(sched, connection, action, 0);
     } else if (verb == MU_VERB_STOP || verb == MU_VERB_DEMOTE) {
         if (!container->is_failed) { /* Else the stop of the container implies it. */
-            before_stop(sched, action, connection, MU_ORDER_NEEDED);
+            mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
         }
     } else if (action->key == mu_key(MU_VERB_MONITOR) && is_live_and_up(node)) {
-        before_stop(sched, action, connection, MU_ORDER_NEEDED);
+        mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
     } else if (mu_key_interval_ms(action->key) == 0) {
         after_start(sched, connection, action, 0);
     } else if (verb == MU_VERB_MONITOR) {
@@ -171,15 +158,10 @@ guest_order(struct mu_sched *sched, struct mu_sched_action *action)
 static void
 stops_defer(struct mu_sched *sched, const struct mu_sched_action *start)
 {
-    for (struct mu_sched_action *stop =
-             mu_action_find(start->resource, mu_key(MU_VERB_STOP), MU_STATE_NONE);
-         stop; stop = mu_action_find_next(stop)) {
+    MU_ACTION_FOREACH (stop, start->resource, mu_key(MU_VERB_STOP), MU_STATE_NONE) {
         if (stop->node != start->node) {
-            mu_order_add(sched, &(struct mu_ordering){
-                                    .first_resource = sched->nodes[start->node].connection,
-                                    .first_key = mu_key(MU_VERB_START),
-                                    .then = stop,
-                                    .flags = MU_ORDER_ORDERED});
+            mu_order_after(sched, stop, sched->nodes[start->node].connection, MU_VERB_START,
+                           MU_ORDER_ORDERED);
         }
     }
 }
@@ -205,10 +187,7 @@ mu_remote_order_run(struct mu_sched *sched)
             continue;
         }
         if (action->resource->is_connection && action->verb == MU_VERB_CLEAR_FAILCOUNT) {
-            mu_order_add(sched, &(struct mu_ordering){.first = action,
-                                                      .then_resource = action->resource,
-                                                      .then_key = mu_key(MU_VERB_START),
-                                                      .flags = MU_ORDER_ORDERED});
+            mu_order_before(sched, action, action->resource, MU_VERB_START, MU_ORDER_ORDERED);
             continue;
         }
         if (action->node == MU_STATE_NONE || !sched->nodes[action->node].connection ||

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "sched/action.h"
@@ -519,9 +520,7 @@ firsts_list(const struct mu_sched *sched, const struct mu_sched_action *action,
         edge->first->visit = sched->visit;
         list[count++] = edge->first->plan_id;
     }
-    if (count > 1) {
-        qsort(list, count, sizeof(*list), id_cmp);
-    }
+    MU_SORT(list, count, id_cmp);
     return count;
 }
 

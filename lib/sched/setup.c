@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -781,10 +782,7 @@ mu_setup_run(struct mu_sched *sched)
             top_make(sched, i);
         }
     }
-    if (sched->top.count > 0) {
-        qsort(sched->top.items, sched->top.count, sizeof(*sched->top.items),
-              top_cmp);
-    }
+    MU_SORT(sched->top.items, sched->top.count, top_cmp);
 }
 
 /* The defaults hold for what is no longer configured, too. */
@@ -912,12 +910,8 @@ is_active_anywhere(const struct mu_sched_resource *instance, uint32_t *ret_node)
         *ret_node = instance->pending_node;
         return true;
     }
-    for (uint32_t i = 0; i < instance->children_count; i++) {
-        if (is_active_anywhere(instance->children[i], ret_node)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(child, instance->children, instance->children_count,
+                  is_active_anywhere(*child, ret_node));
 }
 
 /* The instance itself, or the member of a cloned group. */

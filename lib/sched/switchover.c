@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/switchover.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/drain_mark.h"
@@ -21,14 +22,8 @@ struct switchover {
 static bool
 has_mark(const struct mu_snapshot *snapshot, const char *name)
 {
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        const struct mu_status_node *node = &snapshot->status->nodes[i];
-
-        if (mu_pair_find(node->attributes, node->attributes_count, name)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
+                  mu_pair_find(node->attributes, node->attributes_count, name));
 }
 
 static bool
@@ -47,15 +42,9 @@ is_required(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t
 static bool
 is_planned(const struct mu_plan *plan, enum mu_task task, uint32_t primitive, uint32_t node)
 {
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *one = &plan->actions[i];
-
-        if (one->kind == MU_ACTION_RESOURCE && one->task == task && one->primitive == primitive &&
-            (node == MU_PLAN_NONE || one->node == node)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  one->kind == MU_ACTION_RESOURCE && one->task == task &&
+                      one->primitive == primitive && (node == MU_PLAN_NONE || one->node == node));
 }
 
 /* Tells whether an earlier plan has demoted an instance, and has not stopped it. The record of a
@@ -96,13 +85,9 @@ was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 static bool
 has_role(const struct mu_plan *plan, const struct mu_plan_placement *place, enum mu_role role)
 {
-    for (uint32_t i = 0; i < plan->before_count; i++) {
-        if (plan->before[i].primitive == place->primitive && plan->before[i].node == place->node &&
-            plan->before[i].role >= role) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, plan->before, plan->before_count,
+                  item->primitive == place->primitive && item->node == place->node &&
+                      item->role >= role);
 }
 
 /* Returns for each node whether 'primitive' is promoted there before the plan. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/health.h"
 
+#include "base/array.h"
 #include "model/config_bundle.h"
 #include "show/history_index.h"
 #include "whatif/wanted.h"
@@ -9,14 +10,8 @@
 static bool
 is_fencing_stuck(const struct mu_state *state)
 {
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        const struct mu_state_fence *one = &state->fences[i];
-
-        if (one->ended_wall_ms == 0 && one->rounds > 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(one, state->fences, state->fences_count,
+                  one->ended_wall_ms == 0 && one->rounds > 0);
 }
 
 /* 'copies' are all instances of one primitive. A busy cluster might yet place a

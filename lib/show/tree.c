@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/value.h"
 #include "explain/why.h"
@@ -598,9 +599,7 @@ mu_tree_make(struct mu_tree *tree, struct mu_arena *arena,
             removed[removed_count++] = tree->instances[i];
         }
     }
-    if (tree->instances_count > 1) {
-        qsort(tree->instances, tree->instances_count, sizeof(void *), instance_cmp);
-    }
+    MU_SORT(tree->instances, tree->instances_count, instance_cmp);
     best_roles_set(tree);
     tree->first =
         mu_arena_new(arena, uint32_t, (size_t)config->resources_count + 1);

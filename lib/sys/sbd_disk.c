@@ -13,6 +13,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 
@@ -309,12 +310,7 @@ mu_sbd_disk_read(struct mu_sbd_disk *disk, struct mu_errbuf *err)
 const struct mu_sbd_slot *
 mu_sbd_disk_find(const struct mu_sbd_disk *disk, const char *name)
 {
-    for (uint32_t i = 0; i < disk->slots_count; i++) {
-        if (mu_text_casecmp(disk->slots[i].name, name) == 0) {
-            return &disk->slots[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(slot, disk->slots, disk->slots_count, mu_text_casecmp(slot->name, name) == 0);
 }
 
 int

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/seconds.h"
@@ -581,13 +582,8 @@ runs_on(const struct trial *trial, const struct mu_plan_placement *place)
 static bool
 has_failed_fatally(const struct trial *trial, const char *resource)
 {
-    for (size_t i = 0; i < trial->failed_drills.count; i++) {
-        if (trial->failed_drills.items[i].is_fatal &&
-            mu_text_equal(trial->failed_drills.items[i].resource, resource)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(drill, trial->failed_drills.items, trial->failed_drills.count,
+                  drill->is_fatal && mu_text_equal(drill->resource, resource));
 }
 
 /* Returns the failed drill by which the plan's start or promotion of 'place' fails, or null. */
@@ -783,13 +779,8 @@ unplaced_find(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
 static bool
 is_blocked(const struct mu_plan *plan, uint32_t primitive)
 {
-    for (uint32_t i = 0; i < plan->after_count; i++) {
-        if (plan->after[i].primitive == primitive &&
-            plan->after[i].is_blocked) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, plan->after, plan->after_count,
+                  item->primitive == primitive && item->is_blocked);
 }
 
 enum {
@@ -976,10 +967,7 @@ losses_seal(struct trial *trial)
     struct mu_audit_outcome *outcome = trial->outcome;
     const char *last = NULL;
 
-    if (trial->losses.count > 1) {
-        qsort(trial->losses.items, trial->losses.count,
-              sizeof(*trial->losses.items), loss_cmp);
-    }
+    MU_SORT(trial->losses.items, trial->losses.count, loss_cmp);
     for (size_t i = 0; i < trial->losses.count; i++) {
         const struct mu_audit_loss *loss = &trial->losses.items[i];
         bool is_new = !last || strcmp(last, loss->service) != 0;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/index.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -466,9 +467,7 @@ mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             *mu_vec_add(arena, &items) = one;
         }
     }
-    if (items.count > 0) {
-        qsort(items.items, items.count, sizeof(items.items[0]), downtime_cmp);
-    }
+    MU_SORT(items.items, items.count, downtime_cmp);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         if (plan->actions[i].kind != MU_ACTION_PSEUDO &&
             plan->actions[i].op.interval_ms == 0 &&

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "whatif/fenceable.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/device.h"
 
@@ -16,15 +17,11 @@ is_level_usable(const struct mu_fenceable *means, const struct mu_config_level *
 {
     const struct mu_config *config = means->snapshot->config;
 
-    for (uint32_t i = 0; i < level->devices_count; i++) {
-        if (mu_lease_is_named(config, level->devices[i])
-                ? !has_lease
-                : means->is_every_device_broken ||
-                      is_broken(means, mu_config_find_resource(config, level->devices[i]))) {
-            return false;
-        }
-    }
-    return true;
+    return !MU_ANY(device, level->devices, level->devices_count,
+                   mu_lease_is_named(config, *device)
+                       ? !has_lease
+                       : means->is_every_device_broken ||
+                             is_broken(means, mu_config_find_resource(config, *device)));
 }
 
 bool

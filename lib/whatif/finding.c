@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/device.h"
@@ -483,12 +484,7 @@ mu_finding_judge_config(const struct mu_finding_view *view,
 static bool
 is_node(const struct mu_status *status, const char *name)
 {
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        if (strcmp(status->nodes[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, status->nodes, status->nodes_count, strcmp(node->name, name) == 0);
 }
 
 static bool
@@ -527,18 +523,8 @@ mu_finding_merge(const struct mu_finding_view *view,
 void
 mu_finding_sort(struct mu_diagnostics *findings)
 {
-    struct mu_diagnostic *list = findings->items;
-
-    for (size_t i = 1; i < findings->count; i++) {
-        struct mu_diagnostic one = list[i];
-        size_t at = i;
-
-        while (at > 0 && list[at - 1].severity > one.severity) {
-            list[at] = list[at - 1];
-            at--;
-        }
-        list[at] = one;
-    }
+    MU_INSERTION_SORT(left, right, findings->items, findings->count,
+                      left.severity > right.severity);
 }
 
 static void
@@ -576,12 +562,8 @@ judge_presence(const struct mu_machine *machine, struct mu_diagnostics *findings
 static const struct mu_status_node *
 node_find(const struct mu_snapshot *snapshot, const struct mu_machine *machine)
 {
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        if (mu_text_casecmp(snapshot->status->nodes[i].name, machine->node) == 0) {
-            return &snapshot->status->nodes[i];
-        }
-    }
-    return NULL;
+    return MU_FIND(node, snapshot->status->nodes, snapshot->status->nodes_count,
+                   mu_text_casecmp(node->name, machine->node) == 0);
 }
 
 /* What location constraints say of a primitive and of what it is in. */
@@ -960,15 +942,9 @@ is_active(const struct mu_finding_view *view, uint32_t primitive,
 {
     const struct mu_plan *plan = view->plan;
 
-    for (uint32_t i = 0; i < plan->before_count; i++) {
-        const struct mu_plan_placement *at = &plan->before[i];
-
-        if (at->primitive == primitive && at->node != MU_PLAN_NONE &&
-            strcmp(view->snapshot->status->nodes[at->node].name, node) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(at, plan->before, plan->before_count,
+                  at->primitive == primitive && at->node != MU_PLAN_NONE &&
+                      strcmp(view->snapshot->status->nodes[at->node].name, node) == 0);
 }
 
 /* An address that the cluster manages and that a machine has although the

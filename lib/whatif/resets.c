@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "whatif/resets.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "whatif/inject.h"
 
@@ -10,16 +11,10 @@ is_holding(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t 
 {
     const struct mu_config *config = leases->snapshot->config;
 
-    for (uint32_t i = 0; i < plan->after_count; i++) {
-        const struct mu_plan_placement *place = &plan->after[i];
-
-        if (place->node == node && place->role > MU_ROLE_STOPPED &&
-            (place->primitive == MU_CONFIG_NONE ||
-             config->resources[place->primitive].agent_class != MU_AGENT_FENCE)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(place, plan->after, plan->after_count,
+                  place->node == node && place->role > MU_ROLE_STOPPED &&
+                      (place->primitive == MU_CONFIG_NONE ||
+                       config->resources[place->primitive].agent_class != MU_AGENT_FENCE));
 }
 
 static bool

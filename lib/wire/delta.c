@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/overlap.h"
 #include "base/vec.h"
 #include "wire/reader.h"
@@ -104,9 +105,7 @@ lines_sort(struct mu_arena *arena, struct mu_span text, size_t begin,
             (struct line){line_hash(text.data + at, size), at, size};
         at += size;
     }
-    if (lines.count > 0) {
-        qsort(lines.items, lines.count, sizeof(lines.items[0]), line_cmp);
-    }
+    MU_SORT(lines.items, lines.count, line_cmp);
     return lines;
 }
 
@@ -152,8 +151,7 @@ line_find(const struct making *making, const struct lines *lines,
     const unsigned char *data = making->target.data + offset;
     size_t next = making->copy_offset + making->copy_size;
     uint64_t hash;
-    size_t low = 0;
-    size_t high = lines->count;
+    size_t low;
 
     if (making->copy_size > 0 && size <= making->base.size - next &&
         memcmp(making->base.data + next, data, size) == 0) {
@@ -161,15 +159,7 @@ line_find(const struct making *making, const struct lines *lines,
         return true;
     }
     hash = line_hash(data, size);
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (lines->items[middle].hash < hash) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    low = MU_LOWER_BOUND(line, lines->items, lines->count, line->hash < hash);
     for (size_t i = low; i < lines->count && i < low + CANDIDATES_COUNT_MAX &&
                          lines->items[i].hash == hash;
          i++) {
