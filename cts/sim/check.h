@@ -17,6 +17,7 @@
 #include "base/digest.h"
 #include "base/span.h"
 
+struct mu_audit_facts;
 struct mu_sim;
 struct mu_state;
 struct mu_sim_event;
@@ -202,6 +203,10 @@ uint32_t mu_check_live_observer(const struct mu_sim *sim);
 
 /* Returns true if the run has a stage that starts from a complete cluster. */
 bool mu_check_live_needs_all_nodes(const struct mu_sim *sim);
+
+/* Returns what the daemon of 'judge' learns from Corosync, its fence checks and the disks. */
+const struct mu_audit_facts *mu_check_verdict_make_facts(struct mu_sim *sim, uint32_t judge,
+                                                         struct mu_arena *arena);
 
 /* The cluster is well: crashes nodes as the verdict allows, and ends the run. */
 void mu_check_verdict_begin(struct mu_sim *sim);

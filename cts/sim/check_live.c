@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "procedure/procedure_step.h"
 #include "replica/remotes.h"
 
 enum { LOOK_US = 500000, CALM_US = 3000000, OVERDUE_US = 5000000, LOCKED_US = 30000000 };
@@ -121,6 +122,9 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     }
     if (is_fencing(state)) {
         return wait_for(sim, node, "a fencing");
+    }
+    if (mu_procedure_is_open(state) || mu_sim_update_is_staged(sim) || self->downtime_us != 0) {
+        return wait_for(sim, node, "a procedure");
     }
     if (mu_sim_lease_is_arming(sim, node)) {
         return wait_for(sim, node, "its guard to be armed");
@@ -312,14 +316,15 @@ has_next_stage(struct mu_sim *sim)
     if (mu_check_live_needs_all_nodes(sim) && sim->world.now_us < sim->options.calm_us + CALM_US) {
         return true;
     }
-    return (sim->remotes.machines && mu_check_remote_advance(sim, state)) ||
+    return mu_sim_update_advance(sim) ||
+           (sim->remotes.machines && mu_check_remote_advance(sim, state)) ||
            (mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) && mu_sim_lease_advance(sim));
 }
 
 bool
 mu_check_live_needs_all_nodes(const struct mu_sim *sim)
 {
-    return mu_sim_has(&sim->options, MU_SIM_REMOTE) ||
+    return mu_sim_has(&sim->options, MU_SIM_REMOTE) || mu_sim_has(&sim->options, MU_SIM_LOST_VOTER) ||
            mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) || mu_sim_has(&sim->options, MU_SIM_VERDICT);
 }
 

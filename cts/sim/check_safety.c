@@ -167,6 +167,8 @@ check_promoted(struct mu_sim *sim, uint32_t resource)
     }
 }
 
+/* S1: no resource is active more often than allowed. The exception is a majority that boots without
+ * reaching a forced node ("blind majority" in sim_survivor.h). */
 void
 mu_check_safety_truth(struct mu_sim *sim, uint32_t resource)
 {

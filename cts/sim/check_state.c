@@ -131,7 +131,8 @@ is_being_accepted(struct mu_sim *sim, const struct mu_state *state)
            mu_sim_config_recognise(sim, proposal->xml) == acked->version;
 }
 
-/* Everything acknowledged is in every complete view that comes later. */
+/* Everything acknowledged is in every complete view that comes later (S3). The exception is a
+ * majority that boots without reaching a forced node ("blind majority" in sim_survivor.h). */
 static void
 check_acked(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
 {
@@ -197,6 +198,7 @@ mu_check_state_step(struct mu_sim *sim, uint32_t node)
     mu_check_changes(sim, node, state);
     mu_check_moves(sim, node, state);
     mu_sim_partial_check(sim, node);
+    mu_sim_balance_check(sim, state);
     if (state->position % POSITIONS_STRIDE == 0) {
         compare_digest(sim, node, state);
     }

@@ -28,9 +28,8 @@ draw_node(struct mu_sim *sim)
     return node;
 }
 
-/* What the daemon learns from Corosync, its fence checks and its disks. */
-static const struct mu_audit_facts *
-facts_make(struct mu_sim *sim, uint32_t judge, struct mu_arena *arena)
+const struct mu_audit_facts *
+mu_check_verdict_make_facts(struct mu_sim *sim, uint32_t judge, struct mu_arena *arena)
 {
     struct mu_audit_facts *facts =
         mu_arena_new(arena, struct mu_audit_facts, 1);
@@ -129,6 +128,7 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
     struct mu_arena *arena = &sim->checks.scratch;
     uint32_t judge = draw_node(sim);
     const struct mu_snapshot *snapshot;
+    const struct mu_audit_facts *facts;
     const struct mu_verdict *verdict;
     uint32_t victims;
     uint32_t left = 0;
@@ -141,9 +141,8 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
     mu_arena_reset(arena);
     snapshot = mu_core_make_snapshot(sim->nodes[judge].core, arena,
                                      mu_sim_node_wall_ms(sim, judge));
-    verdict = mu_verdict_assess(arena, mu_audit_make_with(arena, snapshot,
-                                                          facts_make(sim, judge, arena)))
-                  .verdict;
+    facts = mu_check_verdict_make_facts(sim, judge, arena);
+    verdict = mu_verdict_assess(arena, mu_audit_make_with(arena, snapshot, facts)).verdict;
     mu_sim_story_tell(sim, judge, "verdict: %s", verdict->text);
     mu_sim_feature_note(sim, MU_SIM_VERDICT);
     victims = draw_victims(sim, verdict, snapshot->status);

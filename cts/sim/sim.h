@@ -18,6 +18,7 @@
 #include "cts/sim/check.h"
 #include "cts/sim/sim_agent.h"
 #include "cts/sim/sim_alert.h"
+#include "cts/sim/sim_balance.h"
 #include "cts/sim/sim_client.h"
 #include "cts/sim/sim_config.h"
 #include "cts/sim/sim_faults.h"
@@ -27,12 +28,14 @@
 #include "cts/sim/sim_lease.h"
 #include "cts/sim/sim_node.h"
 #include "cts/sim/sim_partial.h"
+#include "cts/sim/sim_procedure.h"
 #include "cts/sim/sim_remote.h"
 #include "cts/sim/sim_ring.h"
 #include "cts/sim/sim_scenes.h"
 #include "cts/sim/sim_story.h"
 #include "cts/sim/sim_survivor.h"
 #include "cts/sim/sim_ticket.h"
+#include "cts/sim/sim_update.h"
 #include "cts/sim/sim_world.h"
 
 struct mu_sim_options {
@@ -79,6 +82,9 @@ struct mu_sim {
     struct mu_sim_remotes remotes;
     struct mu_sim_tickets tickets;
     struct mu_sim_alerts alerts;
+    struct mu_sim_procedures procedures;
+    struct mu_sim_update update;
+    struct mu_sim_balance balance;
     struct mu_check checks;
     uint32_t active_features;
     bool is_failed;

@@ -13,7 +13,7 @@
 enum { RETRY_US = 500000, PATIENCE_US = 20000000 };
 
 /* Numbers of requests that nobody waits for. */
-static const uint64_t SCORES_FIRST = UINT64_C(1) << 40;
+static const uint64_t UNAWAITED_FIRST = UINT64_C(1) << 40;
 
 static void on_configure(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_change(struct mu_sim *sim, const struct mu_sim_event *event);
@@ -206,6 +206,12 @@ on_change(struct mu_sim *sim, const struct mu_sim_event *event)
     (void)mu_sim_client_ask(sim, node, &request);
 }
 
+uint64_t
+mu_sim_client_next_unawaited(struct mu_sim *sim)
+{
+    return UNAWAITED_FIRST + ++sim->clients.unawaited_count;
+}
+
 void
 mu_sim_client_score(struct mu_sim *sim, uint32_t node, const char *resource,
                     uint32_t score)
@@ -216,7 +222,7 @@ mu_sim_client_score(struct mu_sim *sim, uint32_t node, const char *resource,
 
     event->type = MU_EVENT_REQUEST;
     request->type = MU_REQUEST_ATTRIBUTE;
-    request->request = SCORES_FIRST + ++sim->clients.scores_count;
+    request->request = mu_sim_client_next_unawaited(sim);
     request->user = "root";
     request->node = sim->nodes[node].name;
     request->name = mu_text_make(&sim->world.arena, "master-%s", resource);
@@ -341,7 +347,10 @@ mu_sim_client_reply(struct mu_sim *sim, uint32_t node,
         mu_sim_job_reply(sim, node, effect);
         return;
     }
-    if (effect->client == 0 && effect->request > SCORES_FIRST) {
+    if (effect->client == 0 && effect->request > UNAWAITED_FIRST) {
+        if (effect->error) {
+            mu_sim_story_tell(sim, node, "refuses a request: %s", effect->text);
+        }
         return; /* Nobody waits for it. */
     }
     if (effect->client == 0 || effect->client > clients->requests_count) {

@@ -39,7 +39,7 @@ struct mu_sim_clients {
     struct mu_prng prng;
     struct mu_sim_request requests[MU_SIM_REQUESTS_MAX];
     uint32_t requests_count;
-    uint64_t scores_count; /* Told by agents. */
+    uint64_t unawaited_count;
     bool is_configured;   /* Some version has been acknowledged. */
     bool is_cleaning;     /* The wishes after healing have begun. */
     bool has_cleaned;     /* The cleanup after healing was acknowledged. */
@@ -54,6 +54,9 @@ void mu_sim_client_init(struct mu_sim *sim, uint32_t changes_count,
 
 /* Begins to ask for a cleanup of everything until it is acknowledged. */
 void mu_sim_client_clean(struct mu_sim *sim);
+
+/* Returns the number for a request whose reply no client waits for. */
+uint64_t mu_sim_client_next_unawaited(struct mu_sim *sim);
 
 /* Performs MU_EFFECT_REPLY. */
 void mu_sim_client_reply(struct mu_sim *sim, uint32_t node,

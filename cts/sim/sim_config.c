@@ -119,6 +119,10 @@ write_options(struct mu_sim *sim, struct mu_text_buffer *text)
     if (sim->options.has_witness) {
         write_option(text, "self-fencing-witness", MU_SIM_WITNESS_ADDRESS);
     }
+    if (mu_sim_has(&sim->options, MU_SIM_BALANCE)) {
+        write_option(text, "balance", "auto");
+        write_option(text, "balance-hold", "1s");
+    }
     if (wishes->is_in_maintenance) {
         write_option(text, "maintenance-mode", "true");
     }
@@ -414,9 +418,15 @@ write_constraints(struct mu_sim *sim, struct mu_text_buffer *text)
 }
 
 static void
-write_defaults(const struct mu_sim_wishes *wishes, struct mu_text_buffer *text)
+write_defaults(const struct mu_sim *sim, struct mu_text_buffer *text)
 {
+    const struct mu_sim_wishes *wishes = &sim->configs.wishes;
+
     mu_text_buffer_add(text, "<rsc_defaults><meta_attributes id=\"defaults\">");
+    if (mu_sim_has(&sim->options, MU_SIM_BALANCE)) {
+        mu_text_buffer_add(text, "<nvpair id=\"movable\" name=\"balance\" value=\"true\"/>");
+        write_number(text, "resource-stickiness", 10);
+    }
     if (wishes->threshold) {
         write_number(text, "migration-threshold", wishes->threshold);
     }
@@ -468,7 +478,7 @@ add_version(struct mu_sim *sim)
     write_nodes(sim, &text);
     write_resources(sim, &text);
     write_constraints(sim, &text);
-    write_defaults(&configs->wishes, &text);
+    write_defaults(sim, &text);
     mu_sim_alert_write_config(sim, &text);
     mu_text_buffer_add(&text, "</configuration>");
     version->xml.data = (const unsigned char *)text.data;

@@ -33,6 +33,8 @@ enum mu_sim_feature {
     MU_SIM_ALERTS,
     MU_SIM_AGENTS,
     MU_SIM_VERDICT,
+    MU_SIM_UPDATE,
+    MU_SIM_BALANCE,
     MU_SIM_PAIRED_COUNT, /* The others are variants, and are not in the table of pairs. */
     MU_SIM_NODE_LOSS = MU_SIM_PAIRED_COUNT,
     MU_SIM_DRIFT,
@@ -40,6 +42,7 @@ enum mu_sim_feature {
     MU_SIM_GUEST_REMOVAL,
     MU_SIM_JOB_OPTIONS,
     MU_SIM_JOB_LOADS,
+    MU_SIM_LOST_VOTER,
     MU_SIM_ALL_SCENES,
     MU_SIM_LATE_QUORUM,
     MU_SIM_THOUSAND,
@@ -54,7 +57,7 @@ struct mu_sim_feature_choice {
 };
 
 struct mu_sim_feature_text {
-    char text[256];
+    char text[320];
 };
 
 /* The number of runs in which both features were active. Processes can share it. */

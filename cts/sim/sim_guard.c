@@ -89,7 +89,7 @@ on_report(struct mu_sim *sim, const struct mu_sim_event *event)
 static void
 report_send(struct mu_sim *sim, uint32_t node)
 {
-    const struct mu_sim_guard *self = &sim->guards.items[node];
+    struct mu_sim_guard *self = &sim->guards.items[node];
     struct mu_guard_report *report;
 
     if (self->link == 0) {
@@ -97,6 +97,7 @@ report_send(struct mu_sim *sim, uint32_t node)
     }
     report = mu_arena_new(&sim->world.arena, struct mu_guard_report, 1);
     mu_guard_make_report(self->logic, &sim->world.arena, report);
+    self->is_lapsed = report->state == MU_GUARD_NO_LEASE;
     for (uint32_t i = 0; i < report->proofs_count; i++) {
         if (report->proofs[i].verdict == MU_GUARD_PROVEN) {
             mu_sim_lease_note_proof(sim, node, report->proofs[i].op_id);

@@ -31,6 +31,7 @@ struct mu_sim_guard {
     struct mu_span record;  /* On disk. */
     struct mu_guard_memory memory;
     bool has_memory;
+    bool is_lapsed;     /* Its newest report was MU_GUARD_NO_LEASE. */
     uint64_t link;      /* Number of the connection to the daemon; 0: none. */
     int64_t timer_us;   /* When the TIMER is due. */
     int64_t timeout_ms; /* Of the watchdog. */

@@ -306,6 +306,10 @@ on_run_end(struct mu_sim *sim, const struct mu_sim_event *event)
         mu_sim_story_tell(sim, run->node, "run %" PRIu64 " ends: %d, %" PRId32,
                           run->number, (int)run->how, run->rc);
         mu_check_repeats_news(sim);
+        if (run->downtime_us > 0 && run->how == MU_JOB_EXITED && run->rc == 0) {
+            (run->node < MU_SIM_REMOTE_FIRST ? mu_sim_node_reboot
+                                             : mu_sim_remote_reboot)(sim, run->node, run->downtime_us);
+        }
     }
     end_say(sim, run);
 }
@@ -336,6 +340,7 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
     struct mu_sim_job_run *run = run_find(sim, wanted.number);
     int64_t duration_us_max = sim->jobs.has_loads && parts >= 20 ? SHORT_US : 6000000;
     uint32_t node = wanted.node;
+    int64_t update_us = 0;
 
     if (run) {
         if (run->node != node || run->boot != mu_sim_job_boot(sim, node)) {
@@ -352,12 +357,15 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
         mu_sim_story_tell(sim, node, "run %" PRIu64 " begins: %" PRIu64 ".%" PRIu32 " (%s)",
                           wanted.number, wanted.job, wanted.part, name);
         mu_check_jobs_begin(sim, &wanted);
-        mu_sim_feature_note(sim, MU_SIM_JOBS);
+        update_us = mu_sim_update_start_run(sim, &wanted, name);
     }
     run = run_add(sim, wanted);
     if (run && run->how == MU_JOB_REFUSED) {
         end_later(sim, run, 1000, MU_JOB_REFUSED);
+    } else if (run && update_us > 0) {
+        end_later(sim, run, update_us, MU_JOB_EXITED);
     } else if (run) {
+        mu_sim_feature_note(sim, MU_SIM_JOBS);
         end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 5000, duration_us_max),
                   MU_JOB_EXITED);
     }

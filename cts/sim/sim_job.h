@@ -56,6 +56,8 @@ struct mu_sim_job_run {
     uint32_t node; /* A machine of sim_remote.h. */
     uint64_t boot; /* Of that node. */
     const char *resource; /* To which its job is bound, or empty. */
+    bool is_update;       /* It is the command of an update. */
+    int64_t downtime_us;  /* Not 0: its success reboots the machine. */
     bool is_stopping;
     bool is_before_fork; /* A forced start might have lost its record. */
     bool has_ended;

@@ -9,7 +9,8 @@
  * for good: its resources must be recovered, and no other node may be reset (G2).
  *
  * Invariant (G1): when a guard reports a proof, the target has been off or empty since the
- * request. */
+ * request. The exception is a majority that boots without reaching a forced node, which is unarmed
+ * ("blind majority" in sim_survivor.h). */
 
 #include <stdbool.h>
 #include <stdint.h>

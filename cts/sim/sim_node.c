@@ -15,6 +15,7 @@ enum {
     SAME_TIME_STEPS_MAX = 20000, /* More of them at one time: it spins. */
     RECONNECT_US = 100000,
     FLUSH_US = 5000,
+    HALT_US = 50000,
 };
 
 static void on_boot(struct mu_sim *sim, const struct mu_sim_event *event);
@@ -26,10 +27,10 @@ static void on_restart(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_corosync(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_watchdog(struct mu_sim *sim, const struct mu_sim_event *event);
 
-static int64_t
-clock_ms(const struct mu_sim *sim, uint32_t node)
+struct mu_instant
+mu_sim_node_now(const struct mu_sim *sim, uint32_t node)
 {
-    return (sim->world.now_us - sim->nodes[node].booted_us) / 1000 + 5000;
+    return (struct mu_instant){(sim->world.now_us - sim->nodes[node].booted_us) / 1000 + 5000};
 }
 
 int64_t
@@ -80,7 +81,7 @@ mu_sim_node_power_on(struct mu_sim *sim, uint32_t node)
 {
     struct mu_sim_node *self = &sim->nodes[node];
 
-    if (self->is_powered || self->is_dead) {
+    if (self->is_powered || self->is_dead || sim->world.now_us < self->off_until_us) {
         return;
     }
     self->is_powered = true;
@@ -133,11 +134,54 @@ mu_sim_node_power_off(struct mu_sim *sim, uint32_t node)
         return;
     }
     self->is_powered = false;
+    self->downtime_us = 0;
     self->disk.fallback = (struct mu_span){0};
     mu_sim_ring_stop(sim, node, true);
     mu_sim_agent_power_lost(sim, node);
     mu_sim_guard_power_off(sim, node);
     forget_daemon(sim, node);
+}
+
+static void
+on_rebooted(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    mu_sim_node_power_on(sim, event->node);
+}
+
+static void
+on_halt(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    struct mu_sim_node *self = &sim->nodes[event->node];
+    const int64_t downtime_us = self->downtime_us;
+
+    if (self->generation == event->tag) {
+        mu_sim_story_tell(sim, event->node, "halts");
+        self->off_until_us = sim->world.now_us + downtime_us;
+        mu_sim_node_power_off(sim, event->node);
+        later(sim, event->node, downtime_us, on_rebooted);
+    }
+}
+
+static void
+on_halting(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    const struct mu_sim_node *self = &sim->nodes[event->node];
+
+    if (self->downtime_us != 0 && self->core) {
+        later(sim, event->node, HALT_US, on_halting);
+    } else if (self->downtime_us != 0) {
+        later(sim, event->node, HALT_US, on_halt);
+        mu_sim_guard_restart(sim, event->node);
+    }
+}
+
+void
+mu_sim_node_reboot(struct mu_sim *sim, uint32_t node, int64_t downtime_us)
+{
+    sim->nodes[node].downtime_us = downtime_us;
+    mu_check_repeats_news(sim);
+    later(sim, node, HALT_US, on_halting);
+    mu_sim_node_push(sim, node, &(struct mu_event){.type = MU_EVENT_SHUTDOWN});
 }
 
 void
@@ -164,7 +208,7 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     struct mu_event event = {.type = MU_EVENT_BOOT};
     struct mu_node_id_name *nodelist;
 
-    if (self->core || !self->is_powered) {
+    if (self->core || !self->is_powered || self->downtime_us != 0) {
         return;
     }
     self->is_ended = false;
@@ -460,6 +504,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
     case MU_EFFECT_CHANGED:
         sim->nodes[node].has_changed |= !effect->is_heartbeat;
         mu_sim_alert_update(sim, node);
+        mu_sim_procedure_note_change(sim, node);
         break;
     case MU_EFFECT_LINK_OPEN:
     case MU_EFFECT_LINK_SEND:
@@ -618,7 +663,7 @@ step(struct mu_sim *sim, uint32_t node, const struct mu_event *given)
     struct mu_event event = *given;
     struct mu_effects effects = {NULL, 0};
     uint64_t generation = self->generation;
-    int64_t now_ms = clock_ms(sim, node);
+    int64_t now_ms = mu_sim_node_now(sim, node).ms;
 
     self->same_time_count =
         now_ms == self->now_ms ? self->same_time_count + 1 : 0;

@@ -42,6 +42,8 @@ struct mu_sim_node {
     char boot_id[40];
     int64_t booted_us;
     int64_t wall_skew_ms;
+    int64_t downtime_us;  /* Not 0: it is shutting down, and will then be off for so long. */
+    int64_t off_until_us; /* It cannot boot earlier. */
 
     /* The daemon. */
     struct mu_core *core; /* Null: it does not run. */
@@ -82,6 +84,9 @@ struct mu_sim_node {
 void mu_sim_node_power_on(struct mu_sim *sim, uint32_t node);
 void mu_sim_node_power_off(struct mu_sim *sim, uint32_t node);
 
+/* Stops the daemon, then the guard, then the machine, which boots 'downtime_us' later. */
+void mu_sim_node_reboot(struct mu_sim *sim, uint32_t node, int64_t downtime_us);
+
 /* The machine loses power for good. */
 void mu_sim_node_destroy(struct mu_sim *sim, uint32_t node);
 
@@ -110,6 +115,7 @@ void mu_sim_node_push(struct mu_sim *sim, uint32_t node,
 void mu_sim_node_note_ring(struct mu_sim *sim, uint32_t node, uint64_t number);
 
 /* What the clocks of the node show. */
+struct mu_instant mu_sim_node_now(const struct mu_sim *sim, uint32_t node);
 int64_t mu_sim_node_wall_ms(const struct mu_sim *sim, uint32_t node);
 
 /* True when there is a daemon and its core is in 'phase' ACTIVE. */

@@ -139,9 +139,39 @@ mu_sim_remote_power_off(struct mu_sim *sim, uint32_t machine)
     if (self->is_powered) {
         mu_sim_story_tell(sim, 0, "%s loses power", self->name);
         self->is_powered = self->has_memory = false;
-        self->reset_us = 0;
+        self->reset_us = self->downtime_us = 0;
         daemon_end(sim, machine);
     }
+}
+
+/* The tag is 1 once the daemon has been asked to stop. */
+static void
+on_halting(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    const struct mu_sim_machine *self = &sim->remotes.machines[event->node];
+    struct mu_sim_event next = *event;
+
+    if (self->downtime_us == 0) {
+        return;
+    }
+    if (!self->daemon) {
+        later(sim, event->node, self->downtime_us, on_power_on);
+        mu_sim_remote_power_off(sim, event->node);
+        return;
+    }
+    if (event->tag == 0 && self->frozen_us <= sim->world.now_us) {
+        next.tag = 1;
+        mu_sim_remote_step(sim, event->node,
+                           (struct mu_remote_event){.type = MU_REMOTE_EVENT_SHUTDOWN});
+    }
+    mu_sim_world_after(&sim->world, 100000, next);
+}
+
+void
+mu_sim_remote_reboot(struct mu_sim *sim, uint32_t machine, int64_t downtime_us)
+{
+    sim->remotes.machines[machine].downtime_us = downtime_us;
+    mu_sim_world_after(&sim->world, 0, (struct mu_sim_event){.handler = on_halting, .node = machine});
 }
 
 static void
@@ -303,7 +333,7 @@ mu_sim_remote_start(struct mu_sim *sim, uint32_t machine)
     struct mu_sim_machine *self = &sim->remotes.machines[machine];
     struct mu_remote_event event = {.type = MU_REMOTE_EVENT_BOOT};
 
-    if (self->daemon || !self->is_powered) {
+    if (self->daemon || !self->is_powered || self->downtime_us != 0) {
         return;
     }
     self->daemon = mu_remote_new();

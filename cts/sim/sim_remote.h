@@ -67,6 +67,7 @@ struct mu_sim_machine {
     bool is_dead; /* It never gets power again. */
     uint64_t boots_count;
     int64_t booted_us;
+    int64_t downtime_us; /* As in struct mu_sim_node. */
 
     struct mu_remote *daemon; /* Null: it does not run. */
     uint64_t generation;      /* Counts starts and ends of the daemon. */
@@ -142,6 +143,8 @@ void mu_sim_remote_write_constraints(struct mu_sim *sim, struct mu_text_buffer *
 void mu_sim_remote_power_on(struct mu_sim *sim, uint32_t machine);
 /* Also for a member that has lost power: its services and guests go with it. */
 void mu_sim_remote_power_off(struct mu_sim *sim, uint32_t machine);
+/* Stops the daemon, then the machine, which boots within 'downtime_us'. */
+void mu_sim_remote_reboot(struct mu_sim *sim, uint32_t machine, int64_t downtime_us);
 /* Starts the daemon if the machine has power. */
 void mu_sim_remote_start(struct mu_sim *sim, uint32_t machine);
 /* Steps the daemon, which runs and is not frozen; the time is filled in. */

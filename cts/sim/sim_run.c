@@ -190,6 +190,17 @@ upgrades_init(struct mu_sim *sim)
 }
 
 static void
+procedures_init(struct mu_sim *sim)
+{
+    if (mu_sim_has(&sim->options, MU_SIM_UPDATE)) {
+        mu_sim_update_init(sim);
+    }
+    if (mu_sim_has(&sim->options, MU_SIM_BALANCE)) {
+        mu_sim_balance_init(sim);
+    }
+}
+
+static void
 prepare(struct mu_sim *sim)
 {
     struct mu_prng source;
@@ -241,6 +252,7 @@ prepare(struct mu_sim *sim)
     if (mu_sim_has(&sim->options, MU_SIM_UPGRADE)) {
         upgrades_init(sim);
     }
+    procedures_init(sim);
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         mu_sim_world_after(
             &sim->world, mu_sim_world_draw_wide(&sim->prng, 1000, 3000000),
