@@ -27,6 +27,8 @@ enum {
     FAILURES_SHOWN_MAX = 5,
     THOUSAND_SEED = 6999001,
     TAIL_LINES = 80,
+    EXTRA_BATCH = 4, /* Seeds that are added at a time for a rare pair. */
+    EXTRA_SEEDS_MAX = 400,
 };
 
 /* Shared by all processes. */
@@ -308,6 +310,29 @@ run_all(unsigned jobs)
         if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
             (void)start_worker(); /* It died of its seed: take the next. */
         }
+    }
+}
+
+/* Runs further seeds in which both features of a rare pair are on. */
+static void
+run_rare_pairs(unsigned jobs)
+{
+    for (uint32_t added = 0; added < EXTRA_SEEDS_MAX; added += EXTRA_BATCH) {
+        struct mu_sim_feature_choice own = choice;
+        const uint32_t pair = mu_sim_feature_find_rare_pair(&board->pairs, pairs_min);
+
+        own.on |= pair;
+        if (pair == 0 || mu_sim_feature_resolve(&own) != 0) {
+            return;
+        }
+        board->next = seeds_count;
+        for (uint32_t i = 0; i < EXTRA_BATCH; i++) {
+            const uint64_t seed = seeds[seeds_count - 1].seed + 1;
+
+            add_seed(seed, NULL);
+            seeds[seeds_count - 1].features = mu_sim_feature_draw(seed, own);
+        }
+        run_all(jobs);
     }
 }
 
@@ -601,5 +626,6 @@ main(int argc, char **argv)
     }
     fflush(stdout);
     run_all(jobs > 0 ? jobs : 1);
+    run_rare_pairs(jobs > 0 ? jobs : 1);
     return summarise(real_ms() - began_ms, is_brief);
 }

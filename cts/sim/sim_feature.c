@@ -151,6 +151,19 @@ is_possible(uint32_t first, uint32_t second)
     return mu_sim_feature_resolve(&choice) == 0;
 }
 
+uint32_t
+mu_sim_feature_find_rare_pair(const struct mu_sim_feature_pairs *pairs, uint32_t count_min)
+{
+    for (uint32_t row = 0; row < MU_SIM_PAIRED_COUNT; row++) {
+        for (uint32_t column = 0; column < row; column++) {
+            if (is_possible(row, column) && pairs->counts[row][column] < count_min) {
+                return BIT(row) | BIT(column);
+            }
+        }
+    }
+    return 0;
+}
+
 bool
 mu_sim_feature_report_pairs(const struct mu_sim_feature_pairs *pairs, uint32_t count_min)
 {
