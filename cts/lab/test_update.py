@@ -353,6 +353,18 @@ class PairWithRemotes(UpdateTest):
         self.assertEqual(self.runs("remote1"), 1)
         self.assertEqual(self.status()["fencing"], [])
 
+    def test_the_command_waits_for_that_of_an_aborted_update(self):
+        self.succeeds("--detach", "--node", "remote2", "--", "sh", "-c",
+                      f"trap '' TERM; exec 9>/run/held; flock 9; {COUNT}; {GATE}")
+        self.lab.wait(lambda: self.runs("remote2"), "the command runs")
+        self.lab.stop_daemon("remote2")
+        self.lab.wait(lambda: "has left" in (self.record()["waiting"] or ""), "the node leaves")
+        self.good("job", "cancel", str(self.record()["nodes"][0]["job"]))
+        self.succeeds("--abort")
+        self.lab.start_daemon("remote2")
+        self.lab.wait_remotes()
+        self.succeeds("--node", "remote2", "--", "flock", "-n", "/run/held", "true")
+
     def test_the_updated_node_takes_over_when_its_peer_fails(self):
         self.define("mail")
         self.succeeds("--detach", "--reboot", "--node", "node1", "--", "sh", "-c",

@@ -626,6 +626,26 @@ START_TEST(test_a_fencing_without_a_reset_does_not_repeat_the_command)
 }
 END_TEST
 
+START_TEST(test_an_abandoned_command_is_remembered_across_updates)
+{
+    struct mu_job_entry lost;
+
+    start("");
+    state.nodes[0].state = MU_NODE_STATE_DOWN;
+    state.nodes[0].was_fenced = true;
+    control(MU_UPDATE_ABORT);
+    start(", \"start_ms\": 2000");
+    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 0);
+    state.nodes[0].state = MU_NODE_STATE_ACTIVE;
+    ck_assert_ptr_nonnull(
+        mu_job_scene_make(&state, &(struct mu_loads){0}, state.wall_ms, &scratch).nodes[0].obstacle);
+    advance(1);
+    ck_assert_str_eq(summary(), "running draining pending pending 1");
+    finish(0);
+    ck_assert_str_eq(summary(), "running updating pending pending 2");
+}
+END_TEST
+
 START_TEST(test_an_update_holds_between_nodes)
 {
     start(", \"hold_ms\": 3600000");
@@ -738,6 +758,7 @@ main(void)
     tcase_add_test(tests, test_a_drain_lasts_until_its_tasks_are_gone);
     tcase_add_loop_test(tests, test_a_move_is_remembered_by_its_record_and_not_by_a_message, 0, 3);
     tcase_add_loop_test(tests, test_a_fencing_without_a_reset_does_not_repeat_the_command, 0, 2);
+    tcase_add_test(tests, test_an_abandoned_command_is_remembered_across_updates);
     tcase_add_test(tests, test_an_update_holds_between_nodes);
     tcase_add_test(tests, test_an_update_pauses_after_a_fencing);
     tcase_add_test(tests, test_an_update_is_not_done_while_the_cluster_tolerates_less);

@@ -12,8 +12,10 @@
 #include "model/rule.h"
 #include "model/series_name.h"
 #include "replica/apply.h"
+#include "replica/feature.h"
 #include "replica/fence_lease.h"
 #include "replica/job_scene.h"
+#include "replica/job_trouble.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
 
@@ -459,8 +461,8 @@ is_deserted(const struct making *making, const struct mu_job_run *run, const cha
 }
 
 /* The command of an update can take its node out of the cluster, and outlives a fencing without a
- * reset. No other node waits to run it, so on a member only a new boot proves its loss, even after
- * a cancellation. A remote node kills a run that the table has lost. */
+ * reset. No other node waits to run it, so only a new boot proves its loss, even after a
+ * cancellation. Release 0.3 would fence a remote node for an abandoned run. */
 static bool
 is_run_over(const struct mu_state *state, const struct mu_job_run *run)
 {
@@ -473,7 +475,8 @@ is_run_over(const struct mu_state *state, const struct mu_job_run *run)
     if (!node || (*node->boot_id && mu_job_life(node->boot_id) != run->life)) {
         return true;
     }
-    if (node->is_remote) {
+    if (node->is_remote && (mu_state_level(state) < MU_FEATURE_PROCEDURE ||
+                            (node->was_fenced && node->remote.kind == MU_REMOTE_KIND_GUEST))) {
         return node->was_fenced || !mu_update_is_command(update, run->job);
     }
     for (uint32_t i = 0; i < update->nodes_count; i++) {
@@ -481,7 +484,7 @@ is_run_over(const struct mu_state *state, const struct mu_job_run *run)
             return false;
         }
     }
-    return true;
+    return !mu_job_trouble_is_abandoned(&state->jobs, run);
 }
 
 uint32_t
@@ -610,6 +613,22 @@ do_services_matter(const struct mu_state *state)
     return false;
 }
 
+/* The loss of another task on its node would take an abandoned command out of the table too. */
+static void
+abandoned_await(const struct mu_state *state, struct mu_job_scene *scene)
+{
+    for (uint32_t i = 0; i < state->jobs.runs_count; i++) {
+        const struct mu_job_run *run = &state->jobs.runs[i];
+        const bool is_abandoned = mu_job_trouble_is_abandoned(&state->jobs, run);
+
+        for (uint32_t k = 0; is_abandoned && k < scene->nodes_count; k++) {
+            if (scene->nodes[k].id == run->node_id && !scene->nodes[k].obstacle) {
+                scene->nodes[k].obstacle = "the command of an update is being stopped";
+            }
+        }
+    }
+}
+
 struct mu_job_scene
 mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, int64_t wall_ms,
                   struct mu_arena *arena)
@@ -654,6 +673,7 @@ mu_job_scene_make(const struct mu_state *state, const struct mu_loads *loads, in
             services_count(&making, node, to);
         }
     }
+    abandoned_await(state, &scene);
     qsort(scene.nodes, scene.nodes_count, sizeof(*scene.nodes), node_cmp);
     queues_make(&making, &scene);
     scene.obstacle = scene_obstacle(&making, &options);

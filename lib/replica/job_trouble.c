@@ -213,6 +213,15 @@ is_of_update(const struct mu_job *job)
 }
 
 bool
+mu_job_trouble_is_abandoned(const struct mu_jobs *jobs, const struct mu_job_run *run)
+{
+    const struct mu_job *job =
+        run->stop == MU_JOB_STOP_CANCEL ? mu_job_table_find(jobs, run->job) : NULL;
+
+    return job && is_of_update(job);
+}
+
+bool
 mu_job_trouble_has_failed(const struct mu_job *job)
 {
     if (is_of_update(job)) {

@@ -51,4 +51,7 @@ struct mu_job_failure {
 struct mu_job_failure mu_job_trouble_describe(const struct mu_state *state,
                                               const struct mu_job *job, struct mu_arena *arena);
 
+/* Tells whether 'run' is the cancelled command or reboot of any update, also of an earlier one. */
+bool mu_job_trouble_is_abandoned(const struct mu_jobs *jobs, const struct mu_job_run *run);
+
 #endif /* MU_REPLICA_JOB_TROUBLE_H */

@@ -9,6 +9,7 @@
 #include "model/config_bundle.h"
 #include "model/params.h"
 #include "replica/feature.h"
+#include "replica/job_trouble.h"
 #include "replica/remotes.h"
 
 enum { TARGETS_MAX = 4 };
@@ -1025,5 +1026,7 @@ bool
 mu_safety_has_runs(const struct mu_state *state, uint32_t node_id)
 {
     return MU_ANY(run, state->jobs.runs, state->jobs.runs_count,
-                  run->node_id == node_id && !mu_update_is_command(&state->jobs.update, run->job));
+                  run->node_id == node_id && !mu_update_is_command(&state->jobs.update, run->job) &&
+                      !(mu_job_trouble_is_abandoned(&state->jobs, run) &&
+                        mu_state_level(state) >= MU_FEATURE_PROCEDURE));
 }
