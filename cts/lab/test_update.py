@@ -353,18 +353,6 @@ class PairWithRemotes(UpdateTest):
         self.assertEqual(self.runs("remote1"), 1)
         self.assertEqual(self.status()["fencing"], [])
 
-    def test_the_command_waits_for_that_of_an_aborted_update(self):
-        self.succeeds("--detach", "--node", "remote2", "--", "sh", "-c",
-                      f"trap '' TERM; exec 9>/run/held; flock 9; {COUNT}; {GATE}")
-        self.lab.wait(lambda: self.runs("remote2"), "the command runs")
-        self.lab.stop_daemon("remote2")
-        self.lab.wait(lambda: "has left" in (self.record()["waiting"] or ""), "the node leaves")
-        self.good("job", "cancel", str(self.record()["nodes"][0]["job"]))
-        self.succeeds("--abort")
-        self.lab.start_daemon("remote2")
-        self.lab.wait_remotes()
-        self.succeeds("--node", "remote2", "--", "flock", "-n", "/run/held", "true")
-
     def test_the_updated_node_takes_over_when_its_peer_fails(self):
         self.define("mail")
         self.succeeds("--detach", "--reboot", "--node", "node1", "--", "sh", "-c",
@@ -379,6 +367,75 @@ class PairWithRemotes(UpdateTest):
         self.fails("the reboot cannot start", "--status", "--follow")
         self.lab.wait(lambda: set(self.resource("mail")["nodes"]) - {"node2"}, "mail runs again")
         self.assertFalse(self.is_standby("node1"))
+
+
+class DrainAndRemoval(UpdateTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, remote=1)
+
+    def test_a_drain_by_an_operator_is_recorded(self):
+        self.lab.install_agent("Gate", GATE_AGENT)
+        self.lab.shell("node1", "groupadd -f muster; useradd -G muster ann")
+        self.good("configure", "load", "update", "-", "--wait", text="""\
+primitive slow ocf:lab:Gate
+location slow-home slow 100: node2
+role operator read xpath:/cib write xpath:"//nodes//nvpair[@name='standby']"
+acl_target ann operator
+property enable-acl=true
+""")
+        self.shut("slow", "stop")
+        self.lab.shell("node1", "setsid -f setpriv --reuid=ann --regid=muster --init-groups"
+                                " muster node drain node2 >/run/drain 2>&1")
+        self.lab.wait(lambda: self.is_standby("node2"), "the drain starts")
+        self.assertEqual(self.status()["procedure"]["kind"], "drain")
+        self.open("slow", "stop")
+        self.lab.wait(lambda: "drained in" in self.lab.shell("node1", "cat /run/drain"), "the drain ends")
+        self.good("node", "online", "node2", "--wait")
+
+    def test_a_failure_stops_a_drain_and_a_removal(self):
+        self.lab.run("remote1", "mkdir", "/run/only-here")
+        self.good("configure", "load", "update", "-", "--wait", text=(
+            "primitive picky ocf:heartbeat:Dummy params state=/run/only-here/state\n"
+            "location picky-home picky 100: remote1\n"))
+        for words in ["node", "drain"], ["cluster", "remove", "--move"]:
+            done = self.tool(*words, "remote1")
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("a resource has failed on node", done.stderr)
+            self.settle()
+            self.good("node", "drain", "remote1")
+            self.good("node", "online", "remote1", "--wait")
+            self.good("resource", "cleanup", "picky", "--wait")
+        self.good("resource", "stop", "picky", "--wait")
+
+    def test_a_remote_node_starts_no_procedure(self):
+        before = self.configuration()
+        for words in ["node", "drain"], ["node", "drain", "node2"], ["cluster", "remove", "--move", "node2"]:
+            self.assertIn("run the command on a cluster", self.tool(*words, node="remote1").stderr)
+        self.assertEqual(self.configuration(), before)
+        self.assertFalse(self.is_standby("remote1"))
+
+    def test_the_command_waits_for_that_of_an_aborted_update(self):
+        self.succeeds("--detach", "--node", "remote1", "--", "sh", "-c",
+                      f"trap '' TERM; exec 9>/run/held; flock 9; {COUNT}; {GATE}")
+        self.lab.wait(lambda: self.runs("remote1"), "the command runs")
+        self.lab.stop_daemon("remote1")
+        self.lab.wait(lambda: "has left" in (self.record()["waiting"] or ""), "the node leaves")
+        self.good("job", "cancel", str(self.record()["nodes"][0]["job"]))
+        self.succeeds("--abort")
+        self.lab.start_daemon("remote1")
+        self.lab.wait_remotes()
+        self.succeeds("--node", "remote1", "--", "flock", "-n", "/run/held", "true")
+
+    def test_the_removal_of_a_node_moves_its_tasks(self):
+        self.good("node", "standby", "node1", "--wait")
+        self.good("node", "utilization", "node2", "set", "cpu", "0")
+        self.good("job", "submit", "--", "sleep", "987")
+        self.lab.wait(lambda: self.lab.processes("remote1", "^sleep.987"), "the task runs")
+        self.good("node", "online", "node1", "--wait")
+        self.good("cluster", "remove", "remote1")
+        self.assertFalse(self.lab.processes("remote1", "^sleep.987"))
+        self.lab.wait(lambda: self.lab.processes("node1", "^sleep.987"), "the task moves")
 
 
 class SelfFencing(UpdateTest):

@@ -578,6 +578,24 @@ START_TEST(test_a_drain_lasts_until_its_tasks_are_gone)
 }
 END_TEST
 
+START_TEST(test_a_drain_stops_after_an_incident)
+{
+    start("");
+    state.jobs.update = (struct mu_update){0};
+    ck_assert_int_eq(procedure_send("start", "drain", 1), 0);
+    (void)mu_state_set_attribute(&state, &state.nodes[0], "standby", "on");
+    advance(1);
+    if (_i == 0) {
+        fencing_add();
+    } else {
+        state.nodes[2].state = _i == 1 ? MU_NODE_STATE_LEAVING : MU_NODE_STATE_LOST_GRACE;
+        state.nodes[2].since_ms = ++state.wall_ms;
+    }
+    advance(1);
+    ck_assert_str_eq(current_kind(), _i < 2 ? "none" : "drain");
+}
+END_TEST
+
 START_TEST(test_a_move_is_remembered_by_its_record_and_not_by_a_message)
 {
     struct mu_revision revision = {.config_epoch = state.config_epoch + 1,
@@ -755,6 +773,7 @@ main(void)
     tcase_add_loop_test(tests, test_only_one_procedure_runs_and_it_expires, 0, 4);
     tcase_add_test(tests, test_a_new_procedure_voids_a_step_under_way);
     tcase_add_test(tests, test_a_removal_contains_its_drain_and_stops_after_a_fencing);
+    tcase_add_loop_test(tests, test_a_drain_stops_after_an_incident, 0, 3);
     tcase_add_test(tests, test_a_drain_lasts_until_its_tasks_are_gone);
     tcase_add_loop_test(tests, test_a_move_is_remembered_by_its_record_and_not_by_a_message, 0, 3);
     tcase_add_loop_test(tests, test_a_fencing_without_a_reset_does_not_repeat_the_command, 0, 2);

@@ -16,6 +16,7 @@
 #include "node/core.h"
 #include "replica/job_scene.h"
 #include "show/update.h"
+#include "sys/clock.h"
 #include "sys/zone.h"
 
 static void
@@ -275,7 +276,8 @@ mu_api_job_control_procedure(struct mu_api *api, const struct mu_api_call *call)
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else if (rc == 0) {
-        mu_api_respond(api, call->client, json_object());
+        mu_api_respond(api, call->client,
+                       json_pack("{s:I}", "now_ms", (json_int_t)mu_clock_wall_ms()));
     } else {
         submit(api, call, &entry);
     }

@@ -4,12 +4,13 @@
 #include <errno.h>
 
 #include "base/field.h"
+#include "model/acl_override.h"
 #include "procedure/procedure_inspect.h"
 #include "replica/feature.h"
 #include "replica/job_scene.h"
 #include "show/balance.h"
 
-enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10 };
+enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10, REMOVAL_MS_MAX = 3600000 };
 
 /* Returns the action, or -EINVAL. */
 static int
@@ -67,6 +68,32 @@ start_admit(const struct mu_state *state, const struct mu_procedure_request *req
     return 0;
 }
 
+/* The client has the start time, because the record can end before its last check. */
+static int
+incident_check(const struct mu_state *state, const char *node, int64_t since_ms,
+               struct mu_arena *arena, struct mu_errbuf *err)
+{
+    const char *incident = mu_procedure_find_incident(arena, state, node, since_ms);
+
+    if (incident) {
+        mu_errbuf_set(err, "%s", incident);
+    }
+    return incident ? -ECANCELED : 0;
+}
+
+/* A record makes other work wait, so it needs the right to make the change that it announces.
+ * Unlike a drain, a removal that its client abandons lasts until it expires. */
+static bool
+may_record(const struct mu_acl_view *view, const struct mu_procedure_request *request,
+           struct mu_arena *arena)
+{
+    return !view || view->is_writer ||
+           ((request->kind == MU_PROCEDURE_DRAIN ||
+             (request->kind == MU_PROCEDURE_REMOVAL && request->duration_ms <= REMOVAL_MS_MAX)) &&
+            view->cib && !view->is_reader &&
+            mu_acl_override_may_set(arena, view->cib, &view->user, request->node, "standby"));
+}
+
 int
 mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *client,
                           struct mu_arena *arena, struct mu_job_entry *ret_entry,
@@ -83,10 +110,13 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
                            "muster-api(7)");
         return -EINVAL;
     }
+    if (action == ACTION_CHECK && json_object_get(json, "since_ms")) {
+        return incident_check(state, request.node, mu_field_number(json, "since_ms"), arena, err);
+    }
     error = request.action == MU_PROCEDURE_START ? start_admit(state, &request, arena, err) : 0;
     if (error) {
         return error;
     }
-    return action != ACTION_CHECK && (!client->view || client->view->is_writer) &&
+    return action != ACTION_CHECK && may_record(client->view, &request, arena) &&
            mu_state_level(state) >= MU_FEATURE_PROCEDURE && !mu_job_scene_why_unstored(state, arena);
 }

@@ -76,8 +76,9 @@ mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wa
 {
     const struct mu_procedure *drain = &jobs->procedures.current;
 
-    return drain->kind == MU_PROCEDURE_DRAIN && strcmp(drain->node, node) == 0 &&
-           wall_ms >= drain->started_ms / 2 + drain->until_ms / 2;
+    return empties_node(drain->kind) && strcmp(drain->node, node) == 0 &&
+           (drain->kind == MU_PROCEDURE_REMOVAL ||
+            wall_ms >= drain->started_ms / 2 + drain->until_ms / 2);
 }
 
 const char *

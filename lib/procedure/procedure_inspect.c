@@ -6,6 +6,9 @@
 #include "base/map.h"
 #include "base/text.h"
 
+/* A result has its node's time, which is ahead of the state's. Any later one is from a wrong clock. */
+enum { CLOCK_LAG_MS = 60000 };
+
 const struct mu_procedure_work *
 mu_procedure_list_work(struct mu_arena *arena, const struct mu_state *state,
                        const struct mu_snapshot *snapshot, const struct mu_plan *plan)
@@ -47,6 +50,49 @@ mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state, 
         }
     }
     return NULL;
+}
+
+/* A probe, a fence device and the connection to a node that is off are no failing service. */
+static bool
+has_failure(const struct mu_state *state, uint32_t node_id, int64_t since_ms)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (row->slot == MU_SLOT_FAILURE && row->changed_ms > since_ms &&
+            row->changed_ms - CLOCK_LAG_MS <= state->wall_ms && row->agent_class != MU_AGENT_FENCE &&
+            (row->op.interval_ms > 0 || strcmp(row->op.name, "monitor") != 0) &&
+            !mu_state_find_node_by_name(state, row->op.resource)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *
+mu_procedure_find_incident(struct mu_arena *arena, const struct mu_state *state, const char *name,
+                           int64_t since_ms)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const bool is_gone = node->state == MU_NODE_STATE_UNCLEAN ||
+                             node->state == MU_NODE_STATE_LEAVING ||
+                             (node->state == MU_NODE_STATE_DOWN && !node->was_fenced);
+
+        if (strcmp(node->name, name) == 0) {
+            continue;
+        }
+        if (is_gone && mu_state_is_voter(node) && node->since_ms > since_ms &&
+            node->since_ms <= state->wall_ms) {
+            return mu_text_make(arena, "node \"%s\" has left the cluster", node->name);
+        }
+        if (has_failure(state, node->id, since_ms)) {
+            return mu_text_make(arena, "a resource has failed on node \"%s\"", node->name);
+        }
+    }
+    return mu_procedure_find_fencing(arena, state, since_ms);
 }
 
 const struct mu_procedure_change *

@@ -2,12 +2,14 @@
 #include "procedure/procedure_step.h"
 
 #include "procedure/balance_step.h"
+#include "procedure/procedure_inspect.h"
 #include "procedure/update_step.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
 
 enum {
     POLL_MS = 1000,
+    START_LAG_MS = 2000,     /* The recorded start is the time of the last TICK. */
     CLIENT_GRACE_MS = 30000, /* For a client to make its first change. */
 };
 
@@ -38,7 +40,9 @@ drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const struct mu_state *state = input->state;
     const struct mu_state_node *node =
         mu_state_find_node_by_name(state, state->jobs.procedures.current.node);
-    bool is_over = !node || node->state != MU_NODE_STATE_ACTIVE;
+    bool is_over = !node || node->state != MU_NODE_STATE_ACTIVE ||
+                   mu_procedure_find_incident(arena, state, node->name,
+                                              state->jobs.procedures.current.started_ms + START_LAG_MS);
 
     if (!is_over) {
         is_over = mu_safety_is_said_of(state, node, "standby")

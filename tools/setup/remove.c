@@ -24,7 +24,7 @@ struct removal {
     const struct mu_ringconf_node *node; /* Its entry in corosync.conf. */
     const char *warning;                 /* About the new file, or null. */
     const char *fencing_warning;         /* About self-fencing, or null. */
-    bool is_moving;                      /* --move */
+    bool is_moving;                      /* --move, or the node runs job tasks. */
     uint32_t id; /* Corosync's, which the file need not state. */
     struct mu_admission admission;
     bool is_online;
@@ -78,12 +78,6 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
                             "these resources first, or use --move",
                             name, services);
     }
-    if (mu_field_number(node, "tasks") > 0 && !is_moving) {
-        return mu_tool_fail(tool,
-                            "cannot remove node \"%s\": it is running job tasks; drain the node "
-                            "first, or use --move",
-                            name);
-    }
     return MU_TOOL_OK;
 }
 
@@ -127,12 +121,13 @@ removal_admit(struct mu_tool *tool, struct mu_admission *admission)
 {
     const char *refusal = mu_admission_request(tool, admission);
 
+    refusal = refusal ? refusal : mu_admission_review(tool, admission);
     return refusal ? mu_tool_fail(tool, "cannot remove node \"%s\": %s; check \"muster status\", and "
                                         "try again later", admission->node, refusal)
                    : MU_TOOL_OK;
 }
 
-/* The renewal stops the removal if a node was fenced during the drain. */
+/* The renewal stops the removal after an incident during the drain. */
 int
 mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
 {
@@ -142,7 +137,7 @@ mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
             (const char *[]){"muster", "-q", message_make(tool, name), "node", "drain", name, NULL},
             false)) {
         return mu_tool_fail(tool,
-                            "cannot move all resources off node \"%s\"; for "
+                            "cannot drain node \"%s\"; for "
                             "the cause, run \"muster node drain %s\"",
                             name, name);
     }
@@ -179,7 +174,13 @@ static int
 node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
 {
     struct removal *removal = context;
+    const char *incident = mu_admission_review(tool, &removal->admission);
 
+    if (incident) {
+        mu_errbuf_set(err, "cannot remove node \"%s\": %s; check \"muster status\", and try again",
+                      removal->name, incident);
+        return -ECANCELED;
+    }
     if (!removal->is_online) {
         return ring_leave(tool, removal, err);
     }
@@ -307,6 +308,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     removal.admission = (struct mu_admission){
         .kind = MU_PROCEDURE_REMOVAL, .node = argv[0], .duration_ms = LEAVE_MS + RELOAD_MS};
     removal.is_online = mu_field_is_true(mu_live_node(status, argv[0]), "online");
+    removal.is_moving |= mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0;
     if (!code && removal.is_online) {
         code = removal_admit(tool, &removal.admission);
     }

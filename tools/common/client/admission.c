@@ -8,6 +8,20 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 
+/* Frees 'answer'. */
+static const char *
+refusal_take(struct mu_tool *tool, json_t *answer)
+{
+    const json_t *error = json_object_get(answer, "error");
+    const json_int_t code = json_integer_value(json_object_get(error, "code"));
+    const char *refusal = code == -EBUSY || code == -ECANCELED
+                              ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
+                              : NULL;
+
+    json_decref(answer);
+    return refusal;
+}
+
 static const char *
 action_send(struct mu_tool *tool, const struct mu_admission *admission, const char *action)
 {
@@ -17,14 +31,8 @@ action_send(struct mu_tool *tool, const struct mu_admission *admission, const ch
         (json_int_t)admission->owner, "duration_ms",
         (json_int_t)(admission->duration_ms < INT32_MAX ? admission->duration_ms : INT32_MAX),
         "move", admission->move));
-    const json_t *error = json_object_get(answer, "error");
-    const json_int_t code = json_integer_value(json_object_get(error, "code"));
-    const char *refusal = code == -EBUSY || code == -ECANCELED
-                              ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
-                              : NULL;
 
-    json_decref(answer);
-    return refusal;
+    return refusal_take(tool, answer);
 }
 
 const char *
@@ -42,6 +50,25 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
     refusal = action_send(tool, admission, is_check ? "check" : "start");
     admission->is_started |= !is_check && !refusal;
     return refusal;
+}
+
+const char *
+mu_admission_review(struct mu_tool *tool, struct mu_admission *admission)
+{
+    json_t *answer;
+
+    if (admission->owner == 0 || tool->is_dry_run) {
+        return NULL;
+    }
+    answer = mu_client_exchange(json_pack(
+        "{s:s, s:s, s:s, s:s*, s:I, s:I}", "request", "procedure-control", "action", "check", "kind",
+        mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
+        (json_int_t)admission->owner, "since_ms",
+        (json_int_t)(admission->since_ms != 0 ? admission->since_ms : INT64_MAX)));
+    if (admission->since_ms == 0) {
+        admission->since_ms = mu_field_number(json_object_get(answer, "result"), "now_ms");
+    }
+    return refusal_take(tool, answer);
 }
 
 void

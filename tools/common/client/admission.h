@@ -18,11 +18,16 @@ struct mu_admission {
     int64_t duration_ms; /* After this time, the procedure expires. */
     json_t *move;        /* Of MU_PROCEDURE_BALANCE; borrowed. */
     int64_t owner;       /* Set by the first request. */
+    int64_t since_ms;    /* The daemon's wall clock at the first mu_admission_review(). */
     bool is_started;
 };
 
 /* Starts or renews the procedure. Returns why it must not go on, or null. */
 const char *mu_admission_request(struct mu_tool *tool, struct mu_admission *admission);
+
+/* Returns what has happened since the first call that must stop the procedure, or null. Make that
+ * call after the admission. */
+const char *mu_admission_review(struct mu_tool *tool, struct mu_admission *admission);
 
 /* Finishes or cancels the procedure, if it was started. */
 void mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,

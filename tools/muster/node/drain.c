@@ -28,6 +28,7 @@ struct drain {
     struct mu_admission admission;
     int64_t deadline_ms;  /* Wall clock. */
     const char *conflict; /* The procedure that the drain waits for, or null. */
+    const char *incident; /* What has stopped the drain, or null. */
 };
 
 static int
@@ -129,6 +130,10 @@ is_enough(const json_t *status, void *context)
     }
     drain->tasks_count = tasks_count;
     drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
+    drain->incident = mu_admission_review(drain->tool, &drain->admission);
+    if (drain->incident) {
+        return true;
+    }
     return mu_field_is_true(node, "standby") && tasks_count == 0 &&
            (is_idle || (drain->is_empty && has_settled(drain, status)));
 }
@@ -233,6 +238,13 @@ report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
                                          "empty", drain->is_empty ? 1 : 0,
                                          "resources", resources));
     json_decref(resources);
+    if (drain->incident) {
+        return mu_tool_fail(tool,
+                            "the drain of node \"%s\" was stopped: %s; the node stays in standby; "
+                            "check \"muster status\", then repeat the drain or run \"muster node "
+                            "drain %s --undo\"",
+                            drain->node, drain->incident, drain->node);
+    }
     if (drain->is_empty) {
         mu_tool_say(tool,
                     "%s drained in %s; to bring it back, run \"muster "
@@ -292,6 +304,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     }
     drain.before = before;
     if (!code) {
+        (void)mu_admission_review(tool, &drain.admission);
         mu_drain_role_mark_all(tool, drain.node, before);
         code = set_standby(tool, drain.node);
     }
