@@ -69,6 +69,7 @@ class Members(UpdateTest):
         before = self.configuration()
         last = self.record()
         self.assertIn("web", self.succeeds("--dry-run", "--", "true"))
+        self.assertIn("runs twice", self.update("--dry-run", "--", "true").stderr)
         self.assertEqual(self.record(), last)
         self.assertIn("3 of 3 nodes updated", self.succeeds(
             "--", "sh", "-c", f"{COUNT}; muster status --format json; true"))

@@ -204,6 +204,16 @@ boot_warn(struct mu_tool *tool, const struct mu_update *update)
     json_decref(machines);
 }
 
+/* Names what no update can prevent; see RISKS in muster-update(8). */
+static void
+risks_warn(const struct mu_tool *tool)
+{
+    mu_tool_warn(tool, "a clustered service that the command starts runs twice until the command "
+                       "exits or the node reboots; disable the units of such services");
+    mu_tool_warn(tool, "while its command runs or has failed, a node takes over no service, even as "
+                       "the last node; --abort then releases it, if the cluster can store changes");
+}
+
 /* 'state' has the new update, before its first step. */
 static int
 start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coordinator)
@@ -236,6 +246,9 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
     }
     if (update.options.reboot.size > 0) {
         boot_warn(tool, &update);
+    }
+    if (!tool->is_quiet && !tool->is_json && json_array_size(json_object_get(status, "resources")) > 0) {
+        risks_warn(tool);
     }
     mu_drain_role_warn_mixed(tool, true);
     input.facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
