@@ -422,7 +422,7 @@ def given_differ(pacemaker, muster):
         timeout_ms, params = pacemaker.given[key]
         if key in pacemaker.units and key[0] in ("start", "stop") and \
                 (timeout_ms, muster.given[key]) == (20000, (100000, params)):
-            continue  # The default for units differs on purpose: muster(7).
+            continue  # The default for units differs on purpose: muster-pacemaker(7).
         for sign, given in (("-", pacemaker.given), ("+", muster.given)):
             if pacemaker.given[key] != muster.given[key]:
                 lines.append(f"{sign} {show(key)} {given[key]}")

@@ -91,7 +91,7 @@ MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
 int mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,
                          char **argv);
 
-/* Tells whether the program runs as "crm"; see DIFFERENCES FROM CRMSH in muster-resource(8). */
+/* Tells whether the program runs as "crm"; see muster-pacemaker(7). */
 static inline bool
 mu_muster_is_crm(const struct mu_tool *tool)
 {
