@@ -126,7 +126,7 @@ class Options(OnFile):
                                source("tools/muster/command.def"), re.M))
         setup = dict(re.findall(r'\{"(cluster \w+)", (\w+)', source("tools/setup/main.c")))
         texts = [source(path) for directory in ("muster", "setup")
-                 for path in glob.glob(f"{TOP}/tools/{directory}/*.c")]
+                 for path in glob.glob(f"{TOP}/tools/{directory}/**/*.c", recursive=True)]
         for command, option in self.own:
             functions = [rows[command], setup.get(command, rows[command])]
             if command == "node drain":
