@@ -218,7 +218,7 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
         self.assertIn("2200 seconds from now", warnings("--at", "2200"))
         self.assertIn("repeat the option", warnings("--env", "A=1,B=2"))
         self.assertIn("use --limit", warnings("--timeout", "60"))
-        self.assertEqual(warnings("--at", "90", "--env", "DN=CN=a,OU=b"), "")
+        self.assertRegex(warnings("--at", "90", "--env", "DN=CN=a,OU=b"), r"\A--at 90 means .*\n\Z")
 
     def test_wait_is_notified_and_survives_a_restart(self) -> None:
         number = self.submit("until test -e /run/go; do sleep 0.1; done; echo done; exit 7")

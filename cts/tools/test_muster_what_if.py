@@ -340,7 +340,7 @@ class WhatIfTest(OnFile):
                 (["node-up", "n1", "fail", "webb"], 'did you mean "web"?'),
                 (["ticket", "gold", "revok"], 'did you mean "revoke"?'),
                 (["ticket", "silver", "revoke"], 'ticket "silver" not found'),
-                (["time", "tomorrow"], 'invalid time "tomorrow"'),
+                (["time", "tomorrow"], 'invalid value "tomorrow" for time'),
                 (["fence-fail", "db"], '"db" is not a fence device'),
                 (["config", "/nowhere"], "/nowhere"),
                 (["ticket", "gold"], "missing argument")):

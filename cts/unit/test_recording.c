@@ -9,16 +9,17 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/past_time.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "daemon/recorder/segment_queue.h"
 #include "daemon/recorder/segment_store.h"
+#include "job/user_time.h"
 #include "node/core_private.h"
 #include "recording/player.h"
 #include "recording/redact.h"
 #include "sys/segment_list.h"
 #include "sys/settings.h"
+#include "sys/zone.h"
 
 #define START_MS INT64_C(1000000000000)
 
@@ -330,12 +331,42 @@ static const char *const times[][2] = {
 START_TEST(times_as_users_type_them)
 {
     char text[MU_TIME_SIZE] = "";
-    struct mu_past_time time;
+    const struct mu_user_time_rules rules = {MU_USER_TIME_PAST, "UTC", START_MS, &mu_zone_database};
+    int64_t wall_ms;
 
-    if (mu_past_time_parse(times[_i][0], START_MS, &time) == 0) {
-        mu_time_format(time.wall_ms, text);
+    if (mu_user_time_parse(times[_i][0], &rules, &wall_ms) == 0) {
+        mu_time_format(wall_ms, text);
     }
     ck_assert_str_eq(text, times[_i][1]);
+}
+END_TEST
+
+/* Berlin changes from +01:00 to +02:00 on 2027-03-28, and back on 2027-10-31. */
+static const struct {
+    enum mu_user_time_kind kind;
+    const char *now, *text, *expected;
+} local_times[] = {
+    {MU_USER_TIME_PAST, "2027-03-28T08:00:00Z", "23:00", "2027-03-27T22:00:00.000Z"},
+    {MU_USER_TIME_PAST, "2027-03-28T08:00:00Z", "03:12", "2027-03-28T01:12:00.000Z"},
+    {MU_USER_TIME_PAST, "2027-10-30T22:30:00Z", "00:10", "2027-10-30T22:10:00.000Z"},
+    {MU_USER_TIME_PAST, "2027-10-31T08:00:00Z", "02:30+01", "2027-10-31T01:30:00.000Z"},
+    {MU_USER_TIME_NEXT, "2027-03-27T12:00:00Z", "03:12", "2027-03-28T01:12:00.000Z"},
+    {MU_USER_TIME_NEXT, "2027-03-27T12:00:00Z", "Sun 02:30", "2027-03-28T01:00:00.000Z"},
+    {MU_USER_TIME_NEXT, "2027-03-27T12:00:00Z", "1d", "2027-03-28T12:00:00.000Z"},
+    {MU_USER_TIME_NEXT, "2027-10-31T00:45:00Z", "02:30", "2027-11-01T01:30:00.000Z"},
+};
+
+START_TEST(a_time_of_day_across_a_clock_change)
+{
+    struct mu_user_time_rules rules = {local_times[_i].kind, "", 0, &mu_zone_database};
+    char text[MU_TIME_SIZE];
+    int64_t wall_ms;
+
+    ck_assert_int_eq(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);
+    ck_assert_int_eq(mu_time_parse(local_times[_i].now, &rules.now_ms), 0);
+    ck_assert_int_eq(mu_user_time_parse(local_times[_i].text, &rules, &wall_ms), 0);
+    mu_time_format(wall_ms, text);
+    ck_assert_str_eq(text, local_times[_i].expected);
 }
 END_TEST
 
@@ -426,6 +457,8 @@ main(void)
     tcase_add_test(tcase, a_weak_password_masks_no_setting);
     tcase_add_test(tcase, a_time_that_occurred_twice_is_the_later_one);
     tcase_add_test(tcase, a_broken_disk_keeps_the_old_files);
+    tcase_add_loop_test(tcase, a_time_of_day_across_a_clock_change, 0,
+                        sizeof(local_times) / sizeof(local_times[0]));
     tcase_add_loop_test(tcase, times_as_users_type_them, 0, sizeof(times) / sizeof(times[0]));
     tcase_add_loop_test(tcase, a_change_is_synced_once_while_the_cluster_is_busy, 0, 2);
     tcase_add_test(tcase, a_file_that_a_power_loss_has_zeroed_is_damaged);

@@ -93,6 +93,7 @@ static int
 print_heading(struct mu_tool *tool, const struct at *at)
 {
     json_t *result = NULL;
+    char time[MU_TIME_SIZE];
     const char *node;
     int code;
 
@@ -104,7 +105,8 @@ print_heading(struct mu_tool *tool, const struct at *at)
     code = at->base.ask(tool, "revisions", &result);
     node = mu_field_text(json_object_get(result, "recorded"), "node");
     if (!code) {
-        mu_output_format("As of %s, from the recording%s%s%s\n", at->time, node ? " of " : "",
+        mu_output_format("As of %s, from the recording%s%s%s\n",
+                         mu_timespec_localize(at->time, time), node ? " of " : "",
                          node ? node : "", at->past.is_redacted ? " (secrets removed)" : "");
     }
     json_decref(result);

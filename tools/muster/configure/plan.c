@@ -226,12 +226,7 @@ mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (when) {
-        int64_t wall_ms;
-
-        words[count++] = mu_time_parse(when, &wall_ms) == 0
-                             ? mu_text_make(&tool->arena, "time=%lld",
-                                            (long long)(wall_ms / 1000))
-                             : mu_text_make(&tool->arena, "time=%s", when);
+        words[count++] = mu_text_make(&tool->arena, "time=%s", when);
     }
     if (words[0] && tool->past) {
         return mu_tool_usage(tool, "option \"--at\" cannot be used with a CIB file; for a saved "

@@ -22,7 +22,8 @@ static void
 write_chained(const struct mu_tool *tool, const json_t *note)
 {
     json_int_t depth = mu_field_number(note, "depth");
-    const char *at = mu_field_text(note, "at");
+    char time[MU_TIME_SIZE];
+    const char *at = mu_timespec_localize(mu_field_text(note, "at"), time);
     const char *id = mu_field_text(note, "id");
     const char *cause = mu_field_text(note, "cause");
     const char *text = mu_field_text(note, "text");
@@ -36,7 +37,7 @@ write_chained(const struct mu_tool *tool, const json_t *note)
         return;
     }
     depth = depth > DEPTH_MAX ? DEPTH_MAX : depth;
-    mu_output_format("%-24s  %*s%s%s   [%s%s%s%s%s]\n", at ? at : "",
+    mu_output_format("%-24s  %*s%s%s   [%s%s%s%s%s]\n", at,
                      (int)depth * 2, "",
                      depth == 0       ? ""
                      : tool->is_ascii ? "`- "
@@ -72,11 +73,12 @@ beginning_of(const json_t *timeline)
 static void
 write_note(const struct mu_tool *tool, const json_t *note)
 {
-    const char *at = mu_field_text(note, "at");
+    char time[MU_TIME_SIZE];
+    const char *at = mu_timespec_localize(mu_field_text(note, "at"), time);
     const char *kind = mu_field_text(note, "kind");
 
     (void)tool;
-    mu_output_format("%-24s  %-13s %s\n", at ? at : "", kind ? kind : "",
+    mu_output_format("%-24s  %-13s %s\n", at, kind ? kind : "",
                      text_beside_kind(note));
 }
 
@@ -115,13 +117,13 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
     {
         const char *id = mu_field_text(one, "id");
         const char *node = mu_field_text(one, "node");
-        const char *lost = mu_field_text(one, "lost");
+        char time[MU_TIME_SIZE];
         const char *resource = mu_field_text(one, "resource");
 
         mu_output_format("  %-10s %s%s%s %s at %s", id ? id : "?",
                          resource ? resource : "", resource ? " on " : "",
                          node ? node : "?", beginning_of(one),
-                         lost ? lost : "?");
+                         mu_timespec_localize(mu_field_text(one, "lost"), time));
         for (size_t j = 0; j < sizeof(steps) / sizeof(steps[0]); j++) {
             const json_t *ms = json_object_get(one, steps[j].name);
 
@@ -166,6 +168,7 @@ write_summary(const struct mu_tool *tool, const json_t *history)
 {
     const json_t *failovers = json_object_get(history, "failovers");
     const char *oldest = mu_field_text(history, "oldest");
+    char time[MU_TIME_SIZE];
 
     if (json_array_size(failovers) > 0) {
         (void)putchar('\n');
@@ -175,7 +178,7 @@ write_summary(const struct mu_tool *tool, const json_t *history)
         return;
     }
     if (oldest) {
-        mu_output_format("\nThis node has events since %s%s.\n", oldest,
+        mu_output_format("\nThis node has events since %s%s.\n", mu_timespec_localize(oldest, time),
                          json_is_integer(json_object_get(history, "next"))
                              ? "; to show more of them, use --since or --full"
                              : "");
@@ -356,6 +359,7 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
     const json_t *settled = json_object_get(one, "settled_after_ms");
     const char *resource = mu_field_text(one, "resource");
     const char *node = mu_field_text(one, "node");
+    char time[MU_TIME_SIZE];
     const json_t *step;
     size_t i;
 
@@ -363,7 +367,7 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
     mu_output_format("%s: %s%s%s %s at %s\n", mu_field_text(one, "id"),
                      resource ? resource : "", resource ? " on " : "",
                      node ? node : "?", beginning_of(one),
-                     mu_field_text(one, "lost"));
+                     mu_timespec_localize(mu_field_text(one, "lost"), time));
     write_fence_cause(one);
     json_array_foreach(json_object_get(one, "steps"), i, step)
     {

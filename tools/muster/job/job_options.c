@@ -9,16 +9,14 @@
 
 #include "api/job_request.h"
 #include "base/text.h"
-#include "base/time.h"
-#include "job/due.h"
 #include "job/job.h"
 #include "job/need.h"
 #include "job/shell_words.h"
 #include "job/task_list.h"
 #include "sys/nss.h"
-#include "sys/zone.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
+#include "tools/common/cli/timespec.h"
 
 /* A submission while its options are read; 'code' is that of the first that makes no
  * sense. */
@@ -103,51 +101,6 @@ take_number(struct form *form, const char *option, const char *name, int min, in
     }
 }
 
-/* mu_time_parse() takes February 30 for a day in March. */
-static int
-utc_read(const char *text, int64_t *ret_wall_ms)
-{
-    char again[MU_TIME_SIZE];
-
-    if (mu_time_parse(text, ret_wall_ms) < 0) {
-        return -EBADMSG;
-    }
-    mu_time_format(*ret_wall_ms, again);
-    return strncmp(text, again, strlen("2026-11-21")) == 0 ? 0 : -EBADMSG;
-}
-
-/* Reads "2h" from now, "2026-11-21T21:00:00Z", or when clocks here show "22:00",
- * "Mon 02:00" or "2026-11-21 22:00" next; a time zone can follow. 0 or -EBADMSG. */
-static int
-moment_read(const char *text, int64_t *ret_wall_ms)
-{
-    int64_t now_ms = mu_tool_now_ms();
-    struct mu_due due;
-    struct mu_errbuf err;
-    size_t length = strlen(text);
-    char local[128];
-    int64_t next_s;
-
-    if (mu_text_parse_user_duration(text[0] == '+' ? text + 1 : text, ret_wall_ms) == 0) {
-        return __builtin_add_overflow(*ret_wall_ms, now_ms, ret_wall_ms) ? -EBADMSG : 0;
-    }
-    if (length > 1 && text[length - 1] == 'Z' && isdigit((unsigned char)text[length - 2])) {
-        return utc_read(text, ret_wall_ms);
-    }
-    if (!mu_text_format(local, sizeof(local), "%s", text)) {
-        return -EBADMSG;
-    }
-    if (length > 10 && local[10] == 'T' && isdigit((unsigned char)local[9])) {
-        local[10] = ' '; /* As ISO 8601 has it. */
-    }
-    if (mu_due_read(local, "", &mu_zone_database, &due, &err) < 0) {
-        return -EBADMSG;
-    }
-    next_s = mu_due_next_s(&due, now_ms / 1000);
-    *ret_wall_ms = next_s == MU_CALENDAR_NEVER ? now_ms : next_s * 1000;
-    return 0;
-}
-
 /* What comes again and again is no moment: "0 2 * * *", "@daily", "weekly",
  * "Mon..Fri 02:30". */
 static bool
@@ -157,7 +110,8 @@ is_repeated(const char *text)
     /* Neither a date such as 01/31/2027 nor a time zone. */
     bool has_step = slash && !strchr(slash + 1, '/') && isdigit((unsigned char)slash[1]);
 
-    return has_step || strpbrk(text, "*@,") || strstr(text, "..") ||
+    return has_step || strpbrk(text, "*,") || strstr(text, "..") ||
+           (text[0] == '@' && !isdigit((unsigned char)text[1])) ||
            (strlen(text) > 4 && strcmp(text + strlen(text) - 2, "ly") == 0);
 }
 
@@ -165,6 +119,7 @@ static void
 take_moment(struct form *form, const char *option, const char *name)
 {
     const char *value = take(form, option);
+    const struct mu_timespec spec = {option, value, MU_USER_TIME_NEXT, .is_local = true};
     int64_t wall_ms;
 
     if (!value || form->code) {
@@ -178,10 +133,8 @@ take_moment(struct form *form, const char *option, const char *name)
                            "configure primitive NAME ocf:muster:schedule "
                            "params when=\"%s\" command=...",
                            value, option, value);
-    } else if (moment_read(value, &wall_ms) < 0) {
-        form->code = mu_error_invalid(form->tool, value, option,
-                                      "a time such as 2h (from now), 22:00 or "
-                                      "\"2027-01-31 22:00\"");
+    } else if (mu_timespec_parse(form->tool, spec, &wall_ms) != MU_TOOL_OK) {
+        form->code = MU_TOOL_USAGE;
     } else if (wall_ms <= mu_tool_now_ms()) {
         form->code =
             mu_error_invalid(form->tool, value, option, "a time in the future");

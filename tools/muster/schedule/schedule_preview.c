@@ -11,6 +11,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/timespec.h"
 #include "tools/common/client/client.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/schedule/schedule.h"
@@ -89,32 +90,18 @@ static int
 from_read(struct mu_tool *tool, const struct mu_due *due, int64_t *ret_from_s)
 {
     const char *text = mu_arguments_text(tool, "--from");
-    struct mu_due from;
+    const struct mu_timespec spec = {"--from", text, MU_USER_TIME_DATED, .is_local = true,
+                                     .zone = due->zone[0] ? due->zone : NULL};
     int64_t wall_ms = mu_tool_now_ms();
-    int64_t span_ms;
+    int code;
 
-    if (!text || (strchr(text, 'Z') && mu_time_parse(text, &wall_ms) == 0 && wall_ms >= 0)) {
-        *ret_from_s = wall_ms / 1000;
-        return MU_TOOL_OK;
-    }
     /* Four digits are rather meant as a year or a time of day than as seconds. */
-    if ((strlen(text) != strlen("YYYY") || text[strspn(text, "0123456789")]) &&
-        mu_text_parse_user_duration(text, &span_ms) == 0 && span_ms >= 0 && span_ms < wall_ms) {
-        *ret_from_s = (wall_ms + span_ms) / 1000;
-        return MU_TOOL_OK;
+    if (text && strlen(text) == strlen("YYYY") && !text[strspn(text, "0123456789")]) {
+        return mu_error_invalid(tool, text, "--from", "a complete date, or a duration with a unit");
     }
-    if (mu_due_read(text, "", &mu_zone_database, &from, NULL) == 0) {
-        if (!from.zone[0]) {
-            memcpy(from.zone, due->zone, sizeof(from.zone));
-        }
-        *ret_from_s = mu_due_next_s(&from, -1);
-        if (*ret_from_s != MU_CALENDAR_NEVER &&
-            mu_due_next_s(&from, *ret_from_s) == MU_CALENDAR_NEVER) {
-            return MU_TOOL_OK;
-        }
-    }
-    return mu_error_invalid(tool, text, "--from",
-                            "a date such as \"2027-03-27 12:00\", or a duration such as 30d");
+    code = text ? mu_timespec_parse(tool, spec, &wall_ms) : MU_TOOL_OK;
+    *ret_from_s = wall_ms / 1000;
+    return code;
 }
 
 static void

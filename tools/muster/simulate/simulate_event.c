@@ -6,7 +6,6 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
-#include "base/time.h"
 #include "crm/crm.h"
 #include "doc/doc.h"
 #include "load/level.h"
@@ -14,6 +13,7 @@
 #include "sched/sched.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/timespec.h"
 #include "tools/common/config/read_cib.h"
 #include "tools/muster/simulate/simulate.h"
 #include "whatif/inject.h"
@@ -165,7 +165,6 @@ mu_muster_simulate_assume(struct mu_simulation *simulation, const char *word)
     const struct kind *kind;
     char *words[2];
     uint32_t node;
-    int64_t seconds;
 
     words[0] = mu_arena_strndup(&tool->arena, word,
                                 value ? (size_t)(value - word) : strlen(word));
@@ -180,15 +179,7 @@ mu_muster_simulate_assume(struct mu_simulation *simulation, const char *word)
     }
     words[1] = mu_arena_strdup(&tool->arena, value + 1);
     if (strcmp(words[0], "time") == 0) {
-        if (mu_text_parse_int64(words[1], &seconds) < 0 || seconds < 0 ||
-            seconds > INT64_MAX / 1000) {
-            return mu_tool_usage(tool,
-                                 "invalid time in \"%s\": expected "
-                                 "seconds since 1970",
-                                 word);
-        }
-        simulation->snapshot->now_ms = seconds * 1000;
-        return MU_TOOL_OK;
+        return time_happen(simulation, words, 2);
     }
     if (strcmp(words[0], "quorum") == 0) {
         return quorum_happen(simulation, words, 2);
@@ -569,30 +560,16 @@ ticket_happen(struct mu_simulation *simulation, char **words, int count)
 static int
 time_happen(struct mu_simulation *simulation, char **words, int count)
 {
-    struct mu_snapshot *snapshot = simulation->snapshot;
-    const char *text = words[1];
-    int64_t value;
+    int64_t *now_ms = &simulation->snapshot->now_ms;
+    struct mu_timespec spec = {"time", words[1], MU_USER_TIME_DATED, .now_ms = now_ms,
+                               .is_quiet = simulation->is_check};
+    int64_t seconds;
 
     (void)count;
-    if (*text == '+' && mu_text_parse_user_duration(text + 1, &value) == 0 &&
-        value < INT64_MAX - snapshot->now_ms) {
-        snapshot->now_ms += value;
-        return MU_TOOL_OK;
+    if (*spec.text != '+' && mu_text_parse_int64(spec.text, &seconds) == 0) {
+        spec.text = mu_text_make(&simulation->tool->arena, "@%s", spec.text);
     }
-    if (*text != '+' && mu_text_parse_int64(text, &value) == 0 && value >= 0 &&
-        value < INT64_MAX / 1000) {
-        snapshot->now_ms = value * 1000;
-        return MU_TOOL_OK;
-    }
-    if (mu_time_parse(text, &value) == 0) {
-        snapshot->now_ms = value;
-        return MU_TOOL_OK;
-    }
-    return mu_tool_usage(simulation->tool,
-                         "invalid time \"%s\": expected a date such as "
-                         "2026-11-21T19:38:16Z, seconds since 1970, or an "
-                         "offset such as +2h",
-                         text);
+    return mu_timespec_parse(simulation->tool, spec, now_ms);
 }
 
 /* Markup is XML, all else the crm language. */
