@@ -51,21 +51,21 @@ assert_move(const char *members, const char *node)
     const struct mu_balance *balance = decide();
 
     ck_assert_msg(balance->moves_count == 1, "%u moves: %s", balance->moves_count,
-                  balance->obstacles_count > 0 ? balance->obstacles[0].text : "");
+                  balance->obstacles_count > 0 ? balance->obstacles[0].message : "");
     ck_assert_str_eq(mu_balance_format_members(&world.arena, &balance->moves[0]), members);
     ck_assert_str_eq(balance->moves[0].to.node, node);
     return &balance->moves[0];
 }
 
-static const struct mu_balance_obstacle *
-assert_obstacle(enum mu_balance_condition condition)
+static const struct mu_diagnostic *
+assert_obstacle(enum mu_code condition)
 {
     const struct mu_balance *balance = decide();
 
     ck_assert_uint_eq(balance->moves_count, 0);
     ck_assert_uint_gt(balance->obstacles_count, 0);
-    ck_assert_msg(balance->obstacles[0].condition == condition, "%s", balance->obstacles[0].text);
-    ck_assert_ptr_nonnull(balance->obstacles[0].remedy);
+    ck_assert_msg(balance->obstacles[0].code == condition, "%s", balance->obstacles[0].message);
+    ck_assert_ptr_nonnull(balance->obstacles[0].remedies.advice);
     return &balance->obstacles[0];
 }
 
@@ -93,19 +93,19 @@ END_TEST
 
 static const struct {
     const char *text;
-    enum mu_balance_condition condition;
+    enum mu_code condition;
 } refusals[] = {
-    {"property balance=off", MU_BALANCE_DISABLED},
-    {"property maintenance-mode=true", MU_BALANCE_MAINTENANCE},
-    {"property balance-hold=11min", MU_BALANCE_HOLD},
+    {"property balance=off", MU_CODE_DISABLED},
+    {"property maintenance-mode=true", MU_CODE_MAINTENANCE},
+    {"property balance-hold=11min", MU_CODE_HOLD},
     {"node 2: n2 attributes standby=on\nnode 3: n3 attributes maintenance=true",
-     MU_BALANCE_NO_TARGET},
-    {"location cli-prefer-web web inf: n1", MU_BALANCE_NOT_MOVABLE},
-    {"rsc_defaults is-managed=false", MU_BALANCE_NOT_MOVABLE},
-    {"colocation c inf: ip web", MU_BALANCE_NOT_ALLOWED},
-    {"location l web rule -inf: #uname ne n1", MU_BALANCE_CONSTRAINT},
-    {"order o Mandatory: web db", MU_BALANCE_SIDE_EFFECT},
-    {"location l web 150: n1", MU_BALANCE_STICKINESS},
+     MU_CODE_NO_TARGET},
+    {"location cli-prefer-web web inf: n1", MU_CODE_NOT_MOVABLE},
+    {"rsc_defaults is-managed=false", MU_CODE_NOT_MOVABLE},
+    {"colocation c inf: ip web", MU_CODE_NOT_ALLOWED},
+    {"location l web rule -inf: #uname ne n1", MU_CODE_CONSTRAINT},
+    {"order o Mandatory: web db", MU_CODE_SIDE_EFFECT},
+    {"location l web 150: n1", MU_CODE_STICKINESS},
 };
 
 START_TEST(missing_conditions)
@@ -118,7 +118,7 @@ END_TEST
 START_TEST(the_stickiness_remedy_works)
 {
     world_configure(&world, "location l web 150: n1");
-    world_configure(&world, assert_obstacle(MU_BALANCE_STICKINESS)->remedy +
+    world_configure(&world, assert_obstacle(MU_CODE_STICKINESS)->remedies.advice +
                                 strlen("muster configure "));
     (void)assert_move("web", "n3");
 }
@@ -135,7 +135,7 @@ START_TEST(a_default_configuration_gets_a_remedy)
     world_demand(&world, "c", 1800, 100);
     (void)assert_move("c", "n2");
     world_configure(&world, "location l c -inf: n2");
-    world_configure(&world, assert_obstacle(MU_BALANCE_STICKINESS)->remedy +
+    world_configure(&world, assert_obstacle(MU_CODE_STICKINESS)->remedies.advice +
                                 strlen("muster configure "));
     world_move(&world, assert_move("a", "n2"), "root");
 }
@@ -146,12 +146,12 @@ START_TEST(nothing_moves_in_a_troubled_cluster)
     const struct mu_snapshot healthy = world.snapshot;
 
     world.snapshot.is_quorate = false;
-    (void)assert_obstacle(MU_BALANCE_QUORUM);
+    (void)assert_obstacle(MU_CODE_QUORUM);
     world.snapshot = *mu_inject_resource_failed(&world.arena, &healthy, 0, "ip", false);
-    (void)assert_obstacle(MU_BALANCE_BUSY);
+    (void)assert_obstacle(MU_CODE_BUSY);
     world_configure(&world, "property balance=suggest");
     world.snapshot.now_ms -= 1000;
-    (void)assert_obstacle(MU_BALANCE_FAILURE);
+    (void)assert_obstacle(MU_CODE_FAILURE);
     world.snapshot.now_ms += 1000;
     (void)assert_move("web", "n3");
 }
@@ -162,7 +162,7 @@ START_TEST(unknown_load_is_no_target)
     world.is_unknown[2] = true;
     (void)assert_move("web", "n2");
     world.is_unknown[1] = true;
-    ck_assert_str_eq(assert_obstacle(MU_BALANCE_NO_TARGET)->remedy,
+    ck_assert_str_eq(assert_obstacle(MU_CODE_NO_TARGET)->remedies.advice,
                      "if n2 runs release 0.2, upgrade it");
     ck_assert_str_eq(decide()->nodes[1].state, "reports no load");
 }
@@ -172,10 +172,10 @@ START_TEST(the_remedy_for_a_missing_target_is_not_to_wait_in_vain)
 {
     world.foreign[1].cpu_milli = 3900;
     world_configure(&world, "node 3: n3 attributes standby=on");
-    ck_assert_str_eq(assert_obstacle(MU_BALANCE_NO_TARGET)->remedy, "muster node online n3");
+    ck_assert_str_eq(assert_obstacle(MU_CODE_NO_TARGET)->remedies.advice, "muster node online n3");
     ck_assert_str_eq(decide()->nodes[2].state, "standby");
     world_configure(&world, "node 3: n3 attributes standby=off maintenance=true");
-    ck_assert_str_eq(assert_obstacle(MU_BALANCE_NO_TARGET)->remedy, "muster node ready n3");
+    ck_assert_str_eq(assert_obstacle(MU_CODE_NO_TARGET)->remedies.advice, "muster node ready n3");
 }
 END_TEST
 
@@ -200,7 +200,7 @@ START_TEST(the_target_needs_capacity)
 {
     world.foreign[1].cpu_milli = 1600;
     world.foreign[2].memory_mib = 13500;
-    (void)assert_obstacle(MU_BALANCE_CAPACITY);
+    (void)assert_obstacle(MU_CODE_CAPACITY);
 }
 END_TEST
 
@@ -208,7 +208,7 @@ START_TEST(a_saturated_node_hides_demand)
 {
     world_demand(&world, "web", 3200, 1000);
     ck_assert_int_eq(decide()->nodes[0].percent[MU_BALANCE_CPU], 100);
-    (void)assert_obstacle(MU_BALANCE_CAPACITY); /* The measured 64 % would fit. */
+    (void)assert_obstacle(MU_CODE_CAPACITY); /* The measured 64 % would fit. */
 }
 END_TEST
 
@@ -233,7 +233,7 @@ END_TEST
 START_TEST(the_tolerance_never_drops)
 {
     world_configure(&world, "location l ip -inf: n1\ncolocation c -inf: ip web");
-    (void)assert_obstacle(MU_BALANCE_TOLERANCE);
+    (void)assert_obstacle(MU_CODE_TOLERANCE);
 }
 END_TEST
 
@@ -243,11 +243,11 @@ START_TEST(a_moved_resource_rests_and_does_not_return)
     world_move(&world, assert_move("web", "n3"), "root");
     world_demand(&world, "db", 0, 0);
     world.foreign[2].cpu_milli = 1800;
-    (void)assert_obstacle(MU_BALANCE_SETTLING);
+    (void)assert_obstacle(MU_CODE_SETTLING);
     world.snapshot.now_ms += WORLD_HOLD_MS;
-    ck_assert_ptr_nonnull(strstr(assert_obstacle(MU_BALANCE_RESTING)->text, "recently"));
+    ck_assert_ptr_nonnull(strstr(assert_obstacle(MU_CODE_RESTING)->message, "recently"));
     world.snapshot.now_ms += (int64_t)WORLD_HOLD_MS * MU_BALANCE_REST_HOLDS;
-    ck_assert_ptr_nonnull(strstr(assert_obstacle(MU_BALANCE_RESTING)->text, "reverse"));
+    ck_assert_ptr_nonnull(strstr(assert_obstacle(MU_CODE_RESTING)->message, "reverse"));
     world.snapshot.now_ms += (int64_t)WORLD_HOLD_MS * MU_BALANCE_DAY_HOLDS;
     (void)assert_move("web", "n1");
 }
@@ -258,7 +258,7 @@ START_TEST(a_full_revision_log_does_not_end_the_rest)
     for (unsigned i = 0; i < MU_REVISIONS_COUNT_MAX; i++) {
         world_record(&world, "root", "something else");
     }
-    (void)assert_obstacle(MU_BALANCE_RESTING);
+    (void)assert_obstacle(MU_CODE_RESTING);
     world.snapshot.now_ms += (int64_t)WORLD_HOLD_MS * MU_BALANCE_REST_HOLDS;
     (void)assert_move("web", "n3");
 }
@@ -271,8 +271,8 @@ START_TEST(a_move_is_checked_again)
 
     ck_assert_ptr_null(mu_balance_recheck(&world.arena, &input, move));
     world_configure(&world, "order o Mandatory: web db");
-    ck_assert_int_eq(mu_balance_recheck(&world.arena, &input, move)->condition,
-                     MU_BALANCE_SIDE_EFFECT);
+    ck_assert_int_eq(mu_balance_recheck(&world.arena, &input, move)->code,
+                     MU_CODE_SIDE_EFFECT);
 }
 END_TEST
 

@@ -23,7 +23,7 @@ static unsigned first_seed = 1;
 static struct world world;
 static struct mu_prng prng;
 static struct {
-    unsigned moves, overloaded, relieved, saturated, obstacles[MU_BALANCE_EFFORT + 1];
+    unsigned moves, overloaded, relieved, saturated, obstacles[MU_CODES_COUNT];
 } tally;
 
 static unsigned
@@ -215,8 +215,8 @@ cluster_balance(unsigned seed)
             (int64_t)WORLD_HOLD_MS * (seed % 4 < 2 ? MU_BALANCE_REST_HOLDS : MU_BALANCE_DAY_HOLDS);
     } while (balance->moves_count > 0);
     for (uint32_t i = 0; i < balance->obstacles_count; i++) {
-        ck_assert_ptr_nonnull(balance->obstacles[i].remedy);
-        tally.obstacles[balance->obstacles[i].condition]++;
+        ck_assert_ptr_nonnull(balance->obstacles[i].remedies.advice);
+        tally.obstacles[balance->obstacles[i].code]++;
     }
     tally.overloaded += was_overloaded;
     tally.relieved += was_overloaded && worst_find() < 1000;
@@ -231,9 +231,9 @@ START_TEST(generated_clusters)
     }
     printf("%u clusters, %u overloaded, %u fully relieved; %u moves, %u off saturated nodes\n",
            clusters_count, tally.overloaded, tally.relieved, tally.moves, tally.saturated);
-    for (enum mu_balance_condition i = 0; i <= MU_BALANCE_EFFORT; i++) {
+    for (enum mu_code i = 0; i < MU_CODES_COUNT; i++) {
         if (tally.obstacles[i] > 0) {
-            printf("  remaining obstacle %s: %u\n", mu_balance_condition_name(i),
+            printf("  remaining obstacle %s: %u\n", mu_diagnostic_code_name(i),
                    tally.obstacles[i]);
         }
     }

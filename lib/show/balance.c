@@ -138,12 +138,12 @@ move_build(const struct mu_balance *balance, const struct mu_balance_move *move,
 }
 
 static json_t *
-obstacle_build(const struct mu_balance_obstacle *obstacle)
+obstacle_build(const struct mu_diagnostic *obstacle)
 {
     return json_pack("{s:s, s:s?, s:s?, s:s, s:s?}", "condition",
-                     mu_balance_condition_name(obstacle->condition), "node", obstacle->node,
-                     "resource", obstacle->resource, "text", obstacle->text, "remedy",
-                     obstacle->remedy);
+                     mu_diagnostic_code_name(obstacle->code), "node", obstacle->node,
+                     "resource", obstacle->object, "text", obstacle->message, "remedy",
+                     obstacle->remedies.advice);
 }
 
 static json_t *
@@ -156,7 +156,7 @@ node_build(const struct mu_balance_node *node)
 }
 
 json_t *
-mu_show_balance(const struct mu_balance *balance, const struct mu_balance_obstacle *delay,
+mu_show_balance(const struct mu_balance *balance, const struct mu_diagnostic *delay,
                 struct mu_arena *arena)
 {
     json_t *nodes = json_array();

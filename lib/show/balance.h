@@ -21,7 +21,7 @@ const char *mu_show_balance_reason(const struct mu_balance *balance,
 const char *mu_show_balance_gain(const struct mu_balance_move *move, struct mu_arena *arena);
 
 /* Returns a new object. 'delay' is the result of mu_balance_check_auto(), or null. */
-json_t *mu_show_balance(const struct mu_balance *balance, const struct mu_balance_obstacle *delay,
+json_t *mu_show_balance(const struct mu_balance *balance, const struct mu_diagnostic *delay,
                         struct mu_arena *arena);
 
 /* Returns a new number, or JSON's null for MU_LOAD_UNKNOWN. */

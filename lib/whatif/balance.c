@@ -56,9 +56,9 @@ struct search {
     struct host *hosts;
     struct mu_balance_node *nodes;
     MU_VEC(struct mu_balance_move) moves;
-    MU_VEC(struct mu_balance_obstacle) obstacles;
+    MU_VEC(struct mu_diagnostic) obstacles;
     MU_VEC(struct option) options;         /* Of the source under examination. */
-    struct mu_balance_obstacle **refusals; /* Likewise; by lead. */
+    struct mu_diagnostic **refusals; /* Likewise; by lead. */
     uint32_t effort;
 };
 
@@ -96,35 +96,6 @@ mu_balance_mode_name(enum mu_balance_mode mode)
         [MU_BALANCE_OFF] = "off", [MU_BALANCE_SUGGEST] = "suggest", [MU_BALANCE_AUTO] = "auto"};
 
     return names[mode];
-}
-
-const char *
-mu_balance_condition_name(enum mu_balance_condition condition)
-{
-    static const char *const names[] = {[MU_BALANCE_DISABLED] = "off",
-                                        [MU_BALANCE_QUORUM] = "quorum",
-                                        [MU_BALANCE_MAINTENANCE] = "maintenance",
-                                        [MU_BALANCE_BUSY] = "busy",
-                                        [MU_BALANCE_FAILURE] = "failure",
-                                        [MU_BALANCE_HOLD] = "hold",
-                                        [MU_BALANCE_SETTLING] = "settling",
-                                        [MU_BALANCE_NO_RESOURCE] = "no-resource",
-                                        [MU_BALANCE_NO_TARGET] = "no-target",
-                                        [MU_BALANCE_UNKNOWN_LOAD] = "unknown-load",
-                                        [MU_BALANCE_NOT_MOVABLE] = "not-movable",
-                                        [MU_BALANCE_NOT_ALLOWED] = "not-allowed",
-                                        [MU_BALANCE_RESTING] = "resting",
-                                        [MU_BALANCE_GAIN] = "gain",
-                                        [MU_BALANCE_CAPACITY] = "capacity",
-                                        [MU_BALANCE_CONSTRAINT] = "constraint",
-                                        [MU_BALANCE_SIDE_EFFECT] = "side-effect",
-                                        [MU_BALANCE_STICKINESS] = "stickiness",
-                                        [MU_BALANCE_TOLERANCE] = "tolerance",
-                                        [MU_BALANCE_PAUSED] = "paused",
-                                        [MU_BALANCE_RATE] = "rate",
-                                        [MU_BALANCE_EFFORT] = "effort"};
-
-    return names[condition];
 }
 
 /* ---- Nodes ------------------------------------------------------------------------------ */
@@ -364,16 +335,16 @@ move_estimate(const struct search *search, const struct unit *unit, uint32_t to)
         .is_live = unit->is_live};
 }
 
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 unmeasured_refuse(const struct search *search, const struct unit *unit)
 {
-    return mu_balance_obstacle(search->scene.arena, MU_BALANCE_UNKNOWN_LOAD,
+    return mu_balance_obstacle(search->scene.arena, MU_CODE_UNKNOWN_LOAD,
                                "wait a minute; see MEASUREMENT in muster-balance(8)",
                                "the usage of %s is unknown", unit->unmeasured);
 }
 
 /* The margins keep the target clear of becoming the next source. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 estimate_check(const struct search *search, const struct unit *unit, uint32_t to)
 {
     const struct mu_balance_move move = move_estimate(search, unit, to);
@@ -392,14 +363,14 @@ estimate_check(const struct search *search, const struct unit *unit, uint32_t to
         }
         if (after > allowed) {
             return mu_balance_obstacle(
-                search->scene.arena, MU_BALANCE_CAPACITY, "add capacity, or reduce the load",
+                search->scene.arena, MU_CODE_CAPACITY, "add capacity, or reduce the load",
                 "the best target, %s, would reach %d%% of its %s; at most %d%% is allowed",
                 move.to.node, after, mu_balance_metric_name(metric), allowed);
         }
     }
     if (mu_balance_gain(&move) < gain_min) {
         return mu_balance_obstacle(
-            search->scene.arena, MU_BALANCE_GAIN,
+            search->scene.arena, MU_CODE_GAIN,
             mu_text_make(search->scene.arena, "to move it anyway, run: muster resource move %s %s",
                          move.resource, move.to.node),
             "a move to %s would gain %d percentage points; a %s needs %d", move.to.node,
@@ -411,7 +382,7 @@ estimate_check(const struct search *search, const struct unit *unit, uint32_t to
 /* ---- One source ------------------------------------------------------------------------- */
 
 static void
-obstacle_add(struct search *search, const char *node, struct mu_balance_obstacle *obstacle)
+obstacle_add(struct search *search, const char *node, struct mu_diagnostic *obstacle)
 {
     obstacle->node = node;
     *mu_vec_add(search->scene.arena, &search->obstacles) = *obstacle;
@@ -423,7 +394,7 @@ options_add(struct search *search, const struct unit *unit)
 {
     const struct mu_balance_scene *scene = &search->scene;
     const struct host *source = &search->hosts[unit->from];
-    struct mu_balance_obstacle **refusal = &search->refusals[unit->lead];
+    struct mu_diagnostic **refusal = &search->refusals[unit->lead];
 
     if (unit->unmeasured) {
         *refusal = unmeasured_refuse(search, unit);
@@ -479,18 +450,18 @@ move_accept(struct search *search, const struct unit *unit, uint32_t to)
 }
 
 /* Accepts the option, or returns why not. The cheap checks come first. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 option_try(struct search *search, const struct option *option)
 {
     struct mu_balance_trial trial = {.lead = option->unit.lead, .to = option->to};
-    struct mu_balance_obstacle *obstacle = estimate_check(search, &option->unit, option->to);
+    struct mu_diagnostic *obstacle = estimate_check(search, &option->unit, option->to);
     struct unit unit;
 
     if (obstacle) {
         return obstacle;
     }
     if (search->effort++ >= TRIALS_MAX) {
-        return mu_balance_obstacle(search->scene.arena, MU_BALANCE_EFFORT,
+        return mu_balance_obstacle(search->scene.arena, MU_CODE_EFFORT,
                                    "remove the other obstacles first",
                                    "not examined, because too many moves were tried before");
     }
@@ -524,7 +495,7 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
 
     search->options.count = 0;
     search->refusals =
-        mu_arena_new(scene->arena, struct mu_balance_obstacle *, config->resources_count + 1);
+        mu_arena_new(scene->arena, struct mu_diagnostic *, config->resources_count + 1);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (scene->node[i] == from && scene->lead[i] == i) {
             const struct unit unit = unit_make(search, i, metric, NULL);
@@ -537,7 +508,7 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
     }
     for (size_t i = 0; i < search->options.count; i++) {
         const struct option *option = &search->options.items[i];
-        struct mu_balance_obstacle *obstacle = option_try(search, option);
+        struct mu_diagnostic *obstacle = option_try(search, option);
 
         if (!obstacle) {
             return true;
@@ -548,13 +519,13 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (search->refusals[i]) {
-            search->refusals[i]->resource = config->resources[i].id;
+            search->refusals[i]->object = config->resources[i].id;
             obstacle_add(search, name, search->refusals[i]);
         }
     }
     if (!has_candidate) {
         obstacle_add(search, name,
-                     mu_balance_obstacle(scene->arena, MU_BALANCE_NO_RESOURCE,
+                     mu_balance_obstacle(scene->arena, MU_CODE_NO_RESOURCE,
                                          "look for the cause with top(1) on the node",
                                          "no resource that could move uses %d%% or more of the "
                                          "node's %s; clone instances do not move",
@@ -563,7 +534,7 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
     return false;
 }
 
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 targets_check(const struct search *search, uint32_t from)
 {
     const char *remedy = NULL;
@@ -590,12 +561,12 @@ targets_check(const struct search *search, uint32_t from)
     if (!remedy) {
         remedy = text.length ? "wait, or add a node" : "add a node";
     }
-    return mu_balance_obstacle(search->scene.arena, MU_BALANCE_NO_TARGET, remedy,
+    return mu_balance_obstacle(search->scene.arena, MU_CODE_NO_TARGET, remedy,
                                "no node can take work: %s",
                                text.length ? text.data : "the cluster has only one node");
 }
 
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 source_check(const struct search *search, uint32_t from)
 {
     struct mu_arena *arena = search->scene.arena;
@@ -604,13 +575,13 @@ source_check(const struct search *search, uint32_t from)
 
     if (search->hosts[from].is_settling) {
         return mu_balance_obstacle(
-            arena, MU_BALANCE_SETTLING,
+            arena, MU_CODE_SETTLING,
             mu_text_make(arena, "wait up to %s", mu_balance_span(arena, policy->settle_ms)),
             "the node took part in a move recently, and its load is not settled yet");
     }
     if (left_ms > 0) {
         return mu_balance_obstacle(
-            arena, MU_BALANCE_HOLD,
+            arena, MU_CODE_HOLD,
             mu_text_make(arena, "wait %s, or lower the property balance-hold",
                          mu_balance_span(arena, left_ms)),
             "the overload has not lasted for %s yet", mu_balance_span(arena, policy->hold_ms));
@@ -624,7 +595,7 @@ source_examine(struct search *search, uint32_t from)
 {
     static const enum mu_balance_metric order[] = {MU_BALANCE_MEMORY, MU_BALANCE_CPU};
     const struct host *host = &search->hosts[from];
-    struct mu_balance_obstacle *obstacle = source_check(search, from);
+    struct mu_diagnostic *obstacle = source_check(search, from);
     const size_t known = search->obstacles.count;
 
     if (obstacle) {
@@ -681,7 +652,7 @@ mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
 {
     const uint32_t count = input->snapshot->status->nodes_count;
     struct mu_balance *balance = mu_arena_new(arena, struct mu_balance, 1);
-    struct mu_balance_obstacle *obstacle;
+    struct mu_diagnostic *obstacle;
     struct search search;
 
     search_init(&search, arena, input);
@@ -714,7 +685,7 @@ mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
     return balance;
 }
 
-const struct mu_balance_obstacle *
+const struct mu_diagnostic *
 mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
                    const struct mu_balance_move *move)
 {
@@ -722,7 +693,7 @@ mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
     const struct mu_status *status = input->snapshot->status;
     struct mu_balance_trial trial = {.lead = mu_config_find_resource(config, move->resource),
                                      .to = mu_status_find_node(status, move->to.node)};
-    const struct mu_balance_obstacle *obstacle;
+    const struct mu_diagnostic *obstacle;
     struct search search;
     bool is_same;
 
@@ -742,7 +713,7 @@ mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
         is_same = trial.is_member[i] == mu_balance_has_member(move, config->resources[i].id);
     }
     if (!is_same || trial.is_live != move->is_live) {
-        return mu_balance_obstacle(arena, MU_BALANCE_BUSY, "muster balance",
+        return mu_balance_obstacle(arena, MU_CODE_BUSY, "muster balance",
                                    "the cluster has changed since the move was chosen");
     }
     return mu_balance_check_tolerance(&search.scene, arena, &trial);

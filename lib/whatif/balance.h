@@ -12,6 +12,7 @@
  * whose load is unknown is never a target. No resource returns to a node that balancing
  * took it from within MU_BALANCE_DAY_HOLDS. */
 
+#include "base/diagnostic.h"
 #include "load/load.h"
 #include "whatif/audit.h"
 #include "whatif/balance_record.h"
@@ -49,40 +50,6 @@ struct mu_balance_input {
     uint32_t moves_max; /* 0: all that help. */
 };
 
-/* A condition that is not met. */
-enum mu_balance_condition {
-    MU_BALANCE_DISABLED,
-    MU_BALANCE_QUORUM,
-    MU_BALANCE_MAINTENANCE,
-    MU_BALANCE_BUSY,
-    MU_BALANCE_FAILURE,
-    MU_BALANCE_HOLD,
-    MU_BALANCE_SETTLING,
-    MU_BALANCE_NO_RESOURCE,
-    MU_BALANCE_NO_TARGET,
-    MU_BALANCE_UNKNOWN_LOAD,
-    MU_BALANCE_NOT_MOVABLE,
-    MU_BALANCE_NOT_ALLOWED,
-    MU_BALANCE_RESTING,
-    MU_BALANCE_GAIN,
-    MU_BALANCE_CAPACITY,
-    MU_BALANCE_CONSTRAINT,
-    MU_BALANCE_SIDE_EFFECT,
-    MU_BALANCE_STICKINESS,
-    MU_BALANCE_TOLERANCE,
-    MU_BALANCE_PAUSED,
-    MU_BALANCE_RATE,
-    MU_BALANCE_EFFORT,
-};
-
-struct mu_balance_obstacle {
-    enum mu_balance_condition condition;
-    const char *node;     /* The overloaded node; null: it concerns the cluster. */
-    const char *resource; /* The candidate; null: it concerns the node. */
-    const char *text;
-    const char *remedy;
-};
-
 /* The load of a node from work other than jobs. */
 struct mu_balance_node {
     const char *name;
@@ -100,17 +67,17 @@ struct mu_balance {
     uint32_t nodes_count;
     const struct mu_balance_move *moves; /* Each assumes that those before it were made. */
     uint32_t moves_count;
-    /* Why the cluster makes no move, or why a node that stays overloaded sheds no more. */
-    const struct mu_balance_obstacle *obstacles;
+    /* Why the cluster makes no move, or why a node that stays overloaded sheds no more.
+     * 'node' is that node, and 'object' is the resource that cannot move; both can be null. */
+    const struct mu_diagnostic *obstacles;
     uint32_t obstacles_count;
 };
 
 /* Returns the settings that are in force at 'now_ms'. */
 struct mu_balance_policy mu_balance_policy(const struct mu_config *config, int64_t now_ms);
 
-/* Returns the names that users and JSON have for these. */
+/* Returns the name that users and JSON have for the mode. */
 const char *mu_balance_mode_name(enum mu_balance_mode mode);
-const char *mu_balance_condition_name(enum mu_balance_condition condition);
 
 /* Returns the per cent of a node that work other than jobs uses, or MU_LOAD_UNKNOWN. 'load'
  * may be null. */
@@ -125,8 +92,8 @@ const struct mu_balance *mu_balance_decide(struct mu_arena *arena,
 
 /* Checks all conditions of 'move' again that do not depend on load, for a cluster that
  * might have changed since the decision. Returns the first that is not met, or null. */
-const struct mu_balance_obstacle *mu_balance_recheck(struct mu_arena *arena,
-                                                     const struct mu_balance_input *input,
-                                                     const struct mu_balance_move *move);
+const struct mu_diagnostic *mu_balance_recheck(struct mu_arena *arena,
+                                               const struct mu_balance_input *input,
+                                               const struct mu_balance_move *move);
 
 #endif /* MU_WHATIF_BALANCE_H */

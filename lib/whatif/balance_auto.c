@@ -68,7 +68,7 @@ next_move_ms(const struct mu_balance_input *input, const struct mu_balance_polic
     return next_ms;
 }
 
-const struct mu_balance_obstacle *
+const struct mu_diagnostic *
 mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *input)
 {
     const struct mu_snapshot *snapshot = input->snapshot;
@@ -80,7 +80,7 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
 
     if (policy.paused_until_ms != 0) {
         return mu_balance_obstacle(
-            arena, MU_BALANCE_PAUSED,
+            arena, MU_CODE_PAUSED,
             "for the cause, run: muster revisions; to end the pause, run: muster balance resume",
             "automatic load balancing is paused until %s",
             policy.paused_until_ms == INT64_MAX
@@ -89,12 +89,12 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
     }
     if (coordinator && !mu_loads_find(&input->loads, coordinator)) {
         return mu_balance_obstacle(
-            arena, MU_BALANCE_UNKNOWN_LOAD,
-            "if it runs release 0.2, upgrade it; or run: muster balance --apply",
+            arena, MU_CODE_UNKNOWN_LOAD,
+            "muster balance --apply",
             "automatic moves need the coordinator, %s, which reports no load", coordinator);
     }
     if (left_ms > 0) {
-        return mu_balance_obstacle(arena, MU_BALANCE_RATE,
+        return mu_balance_obstacle(arena, MU_CODE_RATE,
                                    mu_text_make(arena, "wait %s, or run: muster balance --apply",
                                                 mu_balance_span(arena, left_ms)),
                                    "the rate limit delays the next automatic move");
@@ -176,10 +176,10 @@ notice_overload(struct mu_arena *arena, const struct mu_balance *balance,
         return;
     }
     for (uint32_t i = 0; i < balance->obstacles_count && !step->text; i++) {
-        const struct mu_balance_obstacle *one = &balance->obstacles[i];
+        const struct mu_diagnostic *one = &balance->obstacles[i];
 
-        if (one->node && one->condition != MU_BALANCE_HOLD &&
-            one->condition != MU_BALANCE_SETTLING) {
+        if (one->node && one->code != MU_CODE_HOLD &&
+            one->code != MU_CODE_SETTLING) {
             step->node = one->node;
             step->text = mu_text_make(arena, "%s is overloaded, and no resource can move away",
                                       one->node);
@@ -193,7 +193,7 @@ mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input, in
 {
     struct mu_balance_input first = *input;
     struct mu_balance_step step = {.action = MU_BALANCE_WAIT, .reviewed_ms = reviewed_ms};
-    const struct mu_balance_obstacle *delay;
+    const struct mu_diagnostic *delay;
     const struct mu_balance *balance;
 
     first.moves_max = 1;
@@ -203,11 +203,11 @@ mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input, in
         return step;
     }
     delay = mu_balance_check_auto(arena, input);
-    if (delay && delay->condition != MU_BALANCE_RATE &&
-        (delay->condition == MU_BALANCE_PAUSED || balance->moves_count > 0)) {
+    if (delay && delay->code != MU_CODE_RATE &&
+        (delay->code == MU_CODE_PAUSED || balance->moves_count > 0)) {
         step.node = NULL;
-        step.text = delay->text;
-        step.next = delay->remedy;
+        step.text = delay->message;
+        step.next = delay->remedies.advice;
         return step;
     }
     if (balance->obstacles_count > 0 && !balance->obstacles[0].node) {

@@ -11,18 +11,19 @@
 #include "sched/sched.h"
 #include "whatif/balance_trial.h"
 
-struct mu_balance_obstacle *
-mu_balance_obstacle(struct mu_arena *arena, enum mu_balance_condition condition,
+struct mu_diagnostic *
+mu_balance_obstacle(struct mu_arena *arena, enum mu_code condition,
                     const char *remedy, const char *format, ...)
 {
-    struct mu_balance_obstacle *obstacle = mu_arena_new(arena, struct mu_balance_obstacle, 1);
+    struct mu_diagnostic *obstacle = mu_arena_new(arena, struct mu_diagnostic, 1);
     va_list args;
 
     va_start(args, format);
-    obstacle->text = mu_text_vmake(arena, format, args);
+    obstacle->message = mu_text_vmake(arena, format, args);
     va_end(args);
-    obstacle->condition = condition;
-    obstacle->remedy = mu_arena_strdup(arena, remedy);
+    obstacle->severity = MU_SEVERITY_NOTICE;
+    obstacle->code = condition;
+    obstacle->remedies.advice = mu_arena_strdup(arena, remedy);
     return obstacle;
 }
 
@@ -137,7 +138,7 @@ mu_balance_scene_set(struct mu_balance_scene *scene, const struct mu_snapshot *s
 
 /* ---- The cluster ------------------------------------------------------------------------ */
 
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 failure_check(const struct mu_balance_scene *scene, const struct mu_status_node *node)
 {
     for (uint32_t i = 0; i < node->attributes_count; i++) {
@@ -153,7 +154,7 @@ failure_check(const struct mu_balance_scene *scene, const struct mu_status_node 
         age_ms = scene->snapshot->now_ms - seconds * 1000;
         if (age_ms < scene->policy.hold_ms) {
             return mu_balance_obstacle(
-                scene->arena, MU_BALANCE_FAILURE,
+                scene->arena, MU_CODE_FAILURE,
                 mu_text_make(scene->arena, "wait %s, or run \"muster resource cleanup %.*s\"",
                              mu_balance_span(scene->arena, scene->policy.hold_ms - age_ms),
                              (int)key.resource_length, key.resource),
@@ -179,34 +180,34 @@ is_busy(const struct mu_balance_scene *scene)
            !mu_plan_is_empty(mu_sched_plan(scene->arena, scene->snapshot, 0));
 }
 
-struct mu_balance_obstacle *
+struct mu_diagnostic *
 mu_balance_check_cluster(const struct mu_balance_scene *scene)
 {
     const struct mu_snapshot *snapshot = scene->snapshot;
     struct mu_arena *arena = scene->arena;
-    struct mu_balance_obstacle *obstacle = NULL;
+    struct mu_diagnostic *obstacle = NULL;
     const char *fault = mu_verdict_present_fault(arena, snapshot, scene->plan);
 
     if (scene->policy.mode == MU_BALANCE_OFF) {
-        return mu_balance_obstacle(arena, MU_BALANCE_DISABLED,
+        return mu_balance_obstacle(arena, MU_CODE_DISABLED,
                                    "muster configure property balance=suggest",
                                    "load balancing is off");
     }
     if (fault) {
         return mu_balance_obstacle(arena,
-                                   snapshot->is_quorate ? MU_BALANCE_FAILURE : MU_BALANCE_QUORUM,
+                                   snapshot->is_quorate ? MU_CODE_FAILURE : MU_CODE_QUORUM,
                                    "muster status", "%s", fault);
     }
     if (scene->policy.is_in_maintenance) {
-        return mu_balance_obstacle(arena, MU_BALANCE_MAINTENANCE, "muster maintenance stop",
+        return mu_balance_obstacle(arena, MU_CODE_MAINTENANCE, "muster maintenance stop",
                                    "the cluster is in maintenance mode");
     }
     if (scene->input->procedure) {
-        return mu_balance_obstacle(arena, MU_BALANCE_BUSY, "muster status", "%s",
+        return mu_balance_obstacle(arena, MU_CODE_BUSY, "muster status", "%s",
                                    scene->input->procedure);
     }
     if (is_busy(scene)) {
-        return mu_balance_obstacle(arena, MU_BALANCE_BUSY, "muster wait",
+        return mu_balance_obstacle(arena, MU_CODE_BUSY, "muster wait",
                                    "the cluster is busy with other actions");
     }
     for (uint32_t i = 0; i < snapshot->status->nodes_count && !obstacle; i++) {
@@ -310,7 +311,7 @@ mu_balance_arrived_ms(const struct mu_snapshot *snapshot, const struct mu_balanc
                : record->wall_ms;
 }
 
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 primitive_check(const struct mu_balance_scene *scene, const struct mu_plan_placement *one)
 {
     const struct mu_snapshot *snapshot = scene->snapshot;
@@ -318,18 +319,18 @@ primitive_check(const struct mu_balance_scene *scene, const struct mu_plan_place
     const int flag = flag_of(snapshot, one->primitive, "balance");
 
     if (!one->is_managed || one->is_failed || one->is_blocked) {
-        return mu_balance_obstacle(scene->arena, MU_BALANCE_NOT_MOVABLE,
+        return mu_balance_obstacle(scene->arena, MU_CODE_NOT_MOVABLE,
                                    mu_text_make(scene->arena, "muster why %s", one->resource),
                                    "%s %s", one->resource,
                                    one->is_failed ? "has failed" : "is not managed");
     }
     if (flag == 0) {
-        return mu_balance_obstacle(scene->arena, MU_BALANCE_NOT_ALLOWED,
+        return mu_balance_obstacle(scene->arena, MU_CODE_NOT_ALLOWED,
                                    "to allow moves, delete that meta attribute or set it to true",
                                    "%s has the meta attribute balance=false", one->resource);
     }
     if (flag != 1 && flag_of(snapshot, one->primitive, "allow-migrate") != 1) {
-        return mu_balance_obstacle(scene->arena, MU_BALANCE_NOT_ALLOWED, remedy,
+        return mu_balance_obstacle(scene->arena, MU_CODE_NOT_ALLOWED, remedy,
                                    "%s cannot migrate live, and balancing may not stop it",
                                    one->resource);
     }
@@ -337,7 +338,7 @@ primitive_check(const struct mu_balance_scene *scene, const struct mu_plan_place
 }
 
 /* The constraint of a new move would replace that of the user's move. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 override_check(const struct mu_balance_scene *scene, uint32_t top)
 {
     const struct mu_config *config = scene->snapshot->config;
@@ -349,7 +350,7 @@ override_check(const struct mu_balance_scene *scene, uint32_t top)
         if (one->kind == MU_OVERRIDE_MOVE && mu_config_outermost(config, one->resource) == top) {
             const char *id = config->resources[one->resource].id;
 
-            return mu_balance_obstacle(scene->arena, MU_BALANCE_NOT_MOVABLE,
+            return mu_balance_obstacle(scene->arena, MU_CODE_NOT_MOVABLE,
                                        mu_text_make(scene->arena, "muster resource clear %s", id),
                                        "%s was placed with \"muster resource move\"", id);
         }
@@ -358,7 +359,7 @@ override_check(const struct mu_balance_scene *scene, uint32_t top)
 }
 
 /* A start that is older than the revision log might have been a move. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 rest_check(const struct mu_balance_scene *scene, uint32_t top)
 {
     const struct mu_balance_history *history = &scene->input->history;
@@ -379,15 +380,15 @@ rest_check(const struct mu_balance_scene *scene, uint32_t top)
         return NULL;
     }
     return mu_balance_obstacle(
-        scene->arena, MU_BALANCE_RESTING,
+        scene->arena, MU_CODE_RESTING,
         mu_text_make(scene->arena, "wait %s", mu_balance_span(scene->arena, until_ms - now_ms)),
         "%s was started or moved recently", id);
 }
 
-struct mu_balance_obstacle *
+struct mu_diagnostic *
 mu_balance_check_resource(const struct mu_balance_scene *scene, uint32_t top)
 {
-    struct mu_balance_obstacle *obstacle = NULL;
+    struct mu_diagnostic *obstacle = NULL;
 
     for (uint32_t i = 0; i < scene->plan->before_count && !obstacle; i++) {
         if (mu_balance_is_active_in(scene, &scene->plan->before[i], top)) {
@@ -398,7 +399,7 @@ mu_balance_check_resource(const struct mu_balance_scene *scene, uint32_t top)
     return obstacle ? obstacle : rest_check(scene, top);
 }
 
-struct mu_balance_obstacle *
+struct mu_diagnostic *
 mu_balance_check_return(const struct mu_balance_scene *scene, uint32_t top, uint32_t to)
 {
     const struct mu_balance_history *history = &scene->input->history;
@@ -413,7 +414,7 @@ mu_balance_check_return(const struct mu_balance_scene *scene, uint32_t top, uint
         if (left_ms > 0 && strcmp(one->move.from.node, node) == 0 &&
             mu_balance_has_member(&one->move, id)) {
             return mu_balance_obstacle(
-                scene->arena, MU_BALANCE_RESTING,
+                scene->arena, MU_CODE_RESTING,
                 mu_text_make(scene->arena, "wait %s, or run: muster resource move %s %s",
                              mu_balance_span(scene->arena, left_ms), id, node),
                 "a move to %s would reverse the move of %s in revision %s", node, id,

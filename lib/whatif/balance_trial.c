@@ -78,7 +78,7 @@ arrives(const struct run *run, uint32_t primitive)
 }
 
 /* Returns the obstacle if a running primitive of 'top' does not arrive on the target. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 arrival_check(const struct run *run, uint32_t top)
 {
     const struct mu_balance_scene *scene = run->scene;
@@ -94,7 +94,7 @@ arrival_check(const struct run *run, uint32_t top)
         instance = mu_why_find(run->why.plan, one->resource);
         cause = instance == MU_PLAN_NONE ? NULL : mu_why_not(&run->why, instance, run->trial->to);
         return mu_balance_obstacle(
-            scene->arena, MU_BALANCE_CONSTRAINT,
+            scene->arena, MU_CODE_CONSTRAINT,
             mu_text_make(run->why.arena, "muster why %s %s", one->resource, run->target),
             "%s would not move to %s: %s", one->resource, run->target,
             cause ? cause : "its stickiness or a constraint keeps it in place");
@@ -124,14 +124,14 @@ stickiness_remedy(const struct run *run, const struct mu_shifts *shifts)
 }
 
 /* The plan does something unwanted. 'when' is the start of a sentence. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 disturbance_explain(const struct run *run, const char *when, const struct mu_action *action)
 {
     struct mu_arena *scratch = run->why.arena;
     const struct mu_shifts shifts = mu_rebalance_list(scratch, run->why.snapshot, run->why.plan);
 
     if (shifts.count > 0) {
-        return mu_balance_obstacle(run->scene->arena, MU_BALANCE_STICKINESS,
+        return mu_balance_obstacle(run->scene->arena, MU_CODE_STICKINESS,
                                    stickiness_remedy(run, &shifts),
                                    "%s, the scheduler would move %s from %s to %s, because "
                                    "resource-stickiness is too low",
@@ -140,7 +140,7 @@ disturbance_explain(const struct run *run, const char *when, const struct mu_act
                                    run->why.snapshot->status->nodes[shifts.items[0].to].name);
     }
     return mu_balance_obstacle(
-        run->scene->arena, MU_BALANCE_SIDE_EFFECT,
+        run->scene->arena, MU_CODE_SIDE_EFFECT,
         mu_text_make(scratch, "muster configure show related:%s",
                      run->why.snapshot->config->resources[action->primitive].id),
         "%s, the scheduler would %s%s%s", when,
@@ -148,7 +148,7 @@ disturbance_explain(const struct run *run, const char *when, const struct mu_act
         action->cause ? ": " : "", action->cause ? action->cause : "");
 }
 
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 action_check(const struct run *run, const struct mu_action *action)
 {
     const struct mu_balance_scene *scene = run->scene;
@@ -168,19 +168,20 @@ action_check(const struct run *run, const struct mu_action *action)
     if (mu_balance_may_stop(scene->snapshot, action->primitive)) {
         return NULL;
     }
-    return mu_balance_obstacle(scene->arena, MU_BALANCE_NOT_ALLOWED,
+    return mu_balance_obstacle(scene->arena, MU_CODE_NOT_ALLOWED,
                                mu_balance_stop_remedy(run->why.arena, config, action->primitive),
-                               "the move would stop %s, and balancing may not stop it",
+                               "moving %s would stop %s, which balancing may not stop",
+                               config->resources[run->trial->lead].id,
                                config->resources[action->primitive].id);
 }
 
 /* Checks the plan that carries out the move. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 move_check(const struct run *run)
 {
     const struct mu_balance_scene *scene = run->scene;
     const struct mu_config *config = scene->snapshot->config;
-    struct mu_balance_obstacle *obstacle = NULL;
+    struct mu_diagnostic *obstacle = NULL;
 
     for (uint32_t i = 0; i < config->resources_count && !obstacle; i++) {
         if (scene->lead[i] == run->trial->lead) {
@@ -203,7 +204,7 @@ move_check(const struct run *run)
 
 /* Carries out the plan and continues with 'config' until the cluster is idle. Nothing more
  * may be disturbed on the way. */
-static struct mu_balance_obstacle *
+static struct mu_diagnostic *
 settle(struct run *run, const struct mu_config *config)
 {
     struct mu_arena *scratch = run->why.arena;
@@ -224,11 +225,11 @@ settle(struct run *run, const struct mu_config *config)
             return NULL;
         }
     }
-    return mu_balance_obstacle(run->scene->arena, MU_BALANCE_SIDE_EFFECT, "muster verify",
+    return mu_balance_obstacle(run->scene->arena, MU_CODE_SIDE_EFFECT, "muster verify",
                                "%s, the cluster would not become idle", when);
 }
 
-struct mu_balance_obstacle *
+struct mu_diagnostic *
 mu_balance_check_plan(const struct mu_balance_scene *scene, struct mu_arena *scratch,
                       struct mu_balance_trial *trial)
 {
@@ -237,7 +238,7 @@ mu_balance_check_plan(const struct mu_balance_scene *scene, struct mu_arena *scr
                       .trial = trial,
                       .why = {.arena = scratch},
                       .target = scene->snapshot->status->nodes[trial->to].name};
-    struct mu_balance_obstacle *obstacle;
+    struct mu_diagnostic *obstacle;
 
     trial->is_member = mu_arena_new(scratch, bool, config->resources_count + 1);
     trial->is_live = true;
@@ -251,7 +252,7 @@ mu_balance_check_plan(const struct mu_balance_scene *scene, struct mu_arena *scr
     return obstacle;
 }
 
-struct mu_balance_obstacle *
+struct mu_diagnostic *
 mu_balance_check_tolerance(struct mu_balance_scene *scene, struct mu_arena *scratch,
                            const struct mu_balance_trial *trial)
 {
@@ -269,7 +270,7 @@ mu_balance_check_tolerance(struct mu_balance_scene *scene, struct mu_arena *scra
         after.lost_nodes <= before->lost_nodes && after.lost_pairs <= before->lost_pairs) {
         return NULL;
     }
-    return mu_balance_obstacle(scene->arena, MU_BALANCE_TOLERANCE, "muster audit",
+    return mu_balance_obstacle(scene->arena, MU_CODE_TOLERANCE, "muster audit",
                                "a move to %s would lower the failure tolerance from \"%s\" to "
                                "\"%s\"",
                                scene->snapshot->status->nodes[trial->to].name, before->figure,

@@ -34,9 +34,9 @@ struct mu_balance_trial {
 
 /* Returns an obstacle on 'arena'. */
 MU_PRINTF(4, 5)
-struct mu_balance_obstacle *mu_balance_obstacle(struct mu_arena *arena,
-                                                enum mu_balance_condition condition,
-                                                const char *remedy, const char *format, ...);
+struct mu_diagnostic *mu_balance_obstacle(struct mu_arena *arena,
+                                          enum mu_code condition,
+                                          const char *remedy, const char *format, ...);
 
 /* Returns a duration for messages. */
 const char *mu_balance_span(struct mu_arena *arena, int64_t span_ms);
@@ -63,24 +63,24 @@ const char *mu_balance_stop_remedy(struct mu_arena *arena, const struct mu_confi
 /* The checks below return the first condition that is not met, or null. */
 
 /* May anything move? */
-struct mu_balance_obstacle *mu_balance_check_cluster(const struct mu_balance_scene *scene);
+struct mu_diagnostic *mu_balance_check_cluster(const struct mu_balance_scene *scene);
 
 /* May the outermost resource 'top' leave its node? It costs no plan. */
-struct mu_balance_obstacle *mu_balance_check_resource(const struct mu_balance_scene *scene,
-                                                      uint32_t top);
+struct mu_diagnostic *mu_balance_check_resource(const struct mu_balance_scene *scene,
+                                                uint32_t top);
 
 /* Would the move of 'top' to 'to' reverse an earlier one? */
-struct mu_balance_obstacle *mu_balance_check_return(const struct mu_balance_scene *scene,
-                                                    uint32_t top, uint32_t to);
+struct mu_diagnostic *mu_balance_check_return(const struct mu_balance_scene *scene,
+                                              uint32_t top, uint32_t to);
 
 /* Tries the move on the scheduler, and fills in 'trial' on 'scratch'. */
-struct mu_balance_obstacle *mu_balance_check_plan(const struct mu_balance_scene *scene,
-                                                  struct mu_arena *scratch,
-                                                  struct mu_balance_trial *trial);
+struct mu_diagnostic *mu_balance_check_plan(const struct mu_balance_scene *scene,
+                                            struct mu_arena *scratch,
+                                            struct mu_balance_trial *trial);
 
 /* Audits the cluster after a trial that has passed. This is the expensive check. */
-struct mu_balance_obstacle *mu_balance_check_tolerance(struct mu_balance_scene *scene,
-                                                       struct mu_arena *scratch,
-                                                       const struct mu_balance_trial *trial);
+struct mu_diagnostic *mu_balance_check_tolerance(struct mu_balance_scene *scene,
+                                                 struct mu_arena *scratch,
+                                                 const struct mu_balance_trial *trial);
 
 #endif /* MU_WHATIF_BALANCE_TRIAL_H */

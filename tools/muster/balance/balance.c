@@ -168,21 +168,14 @@ shares_write(struct mu_tool *tool, const struct mu_balance *balance, const struc
     }
 }
 
-/* A remedy is not wrapped, so that it can be pasted. */
 static void
-obstacle_write(struct mu_tool *tool, const struct mu_balance_obstacle *obstacle,
+obstacle_write(struct mu_tool *tool, const struct mu_diagnostic *obstacle,
                struct mu_text_buffer *text)
 {
-    const char *line = obstacle->text;
+    bool names_resource = obstacle->code == MU_CODE_NOT_MOVABLE || obstacle->code == MU_CODE_RESTING ||
+                          obstacle->code == MU_CODE_NOT_ALLOWED || obstacle->code == MU_CODE_CONSTRAINT;
 
-    if (obstacle->resource &&
-        !mu_text_equal(mu_arena_strndup(&tool->arena, line, strcspn(line, " ")),
-                       obstacle->resource)) {
-        line = mu_text_make(&tool->arena, "%s: %s", obstacle->resource, line);
-    }
-    mu_text_buffer_add(text, "%*s", INDENT, "");
-    mu_table_wrap(line, INDENT, 3 * INDENT, tool->width, text);
-    mu_text_buffer_add(text, "\n%*sremedy: %s\n", 2 * INDENT, "", obstacle->remedy);
+    mu_diagnostic_write(obstacle, names_resource ? NULL : obstacle->object, tool->width, text);
 }
 
 static void
@@ -191,7 +184,7 @@ obstacles_write(struct mu_tool *tool, const struct mu_balance *balance, struct m
     uint32_t shown = 0;
 
     for (uint32_t i = 0; i < balance->obstacles_count; i++) {
-        const struct mu_balance_obstacle *one = &balance->obstacles[i];
+        const struct mu_diagnostic *one = &balance->obstacles[i];
 
         if (i == 0 || !mu_text_equal_or_null(one->node, one[-1].node)) {
             mu_text_buffer_add(
@@ -229,7 +222,7 @@ calm_text(const struct mu_balance *balance)
 
 static void
 text_print(struct mu_tool *tool, const struct mu_balance *balance, const struct mu_loads *loads,
-           const struct mu_balance_obstacle *delay)
+           const struct mu_diagnostic *delay)
 {
     struct mu_text_buffer text;
 
@@ -266,7 +259,7 @@ static int
 moves_run(struct mu_tool *tool)
 {
     const bool is_applied = mu_arguments_has(tool, "--apply");
-    const struct mu_balance_obstacle *delay = NULL;
+    const struct mu_diagnostic *delay = NULL;
     const struct mu_balance *balance;
     struct mu_balance_input input = {0};
     json_t *answer;

@@ -36,7 +36,7 @@ move_add(struct mu_cib_edit *edit, void *context)
         .node = change->move->to.node,
         .until = mu_balance_time_text(&tool->arena, mu_tool_now_ms() + MU_BALANCE_MOVE_LIMIT_MS),
         .is_once = true};
-    const struct mu_balance_obstacle *obstacle;
+    const struct mu_diagnostic *obstacle;
     const char *refusal;
     struct mu_report report;
     int code = mu_snapshot_get(tool, &change->input.snapshot);
@@ -46,7 +46,7 @@ move_add(struct mu_cib_edit *edit, void *context)
         return code;
     }
     obstacle = mu_balance_recheck(&tool->arena, &change->input, change->move);
-    refusal = obstacle ? obstacle->text : mu_admission_request(tool, &change->admission);
+    refusal = obstacle ? obstacle->message : mu_admission_request(tool, &change->admission);
     if (refusal) {
         return mu_tool_fail(tool, "cannot move resource \"%s\": %s; run \"muster balance\"",
                             place.resource, refusal);
@@ -144,7 +144,7 @@ nothing_report(struct mu_tool *tool, const struct mu_balance *balance)
     }
     if (is_wanted && balance->obstacles_count > 0) {
         return mu_tool_fail(tool, "cannot move any resource: %s; remedy: %s",
-                            balance->obstacles[0].text, balance->obstacles[0].remedy);
+                            balance->obstacles[0].message, balance->obstacles[0].remedies.advice);
     }
     mu_tool_say(tool, "nothing to change");
     return MU_TOOL_OK;
