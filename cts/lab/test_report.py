@@ -54,7 +54,7 @@ class Report(LabTest):
             self.assertEqual(files[f"nodes/{node}/muster-guard.log"],
                              f"{node} used [removed] \n{noise}")
         self.assertTrue(files["nodes/node2/corosync.log"].startswith("last night\n"))
-        self.assertIn("configuration 0.1", files["events.txt"])
+        self.assertIn("revision 0.1", files["events.txt"])
         for directory in "logs", "nodes/node2", "nodes/node3":
             self.assertIn("TOTEM", files[f"{directory}/corosync.log"])
             self.assertIn("view", files[f"{directory}/musterd.log"])

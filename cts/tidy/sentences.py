@@ -4,6 +4,8 @@
 
 It finds a comparison with a constant of several words, a comparison of a message with any constant,
 and a search inside a message. Two messages may be compared, as to log a fault only once.
+It does not cover layout, which only turns text into text: line breaks, and the name that
+lib/explain puts in the place of a leading "it" or "the node".
 sentences.allow lists the files that read the text of other programs or of earlier releases.
 cts/scramble finds such code only where it runs, and misses a search for punctuation.
 """
@@ -20,9 +22,9 @@ CONSTANT = re.compile(rf"(?:#define |static const char (?:\*const )?)([A-Z_]+)(?
 SEARCHES = {"strstr", "strcasestr", "strncmp", "strncasecmp", "memmem", "sscanf", "fnmatch"}
 COMPARISONS = {"strcmp", "strcasecmp", "mu_text_casecmp", "mu_text_equal", "mu_text_equal_or_null"}
 SENTENCE = re.compile(r'".*[a-z]:? [a-z].*"')
+COMMAND = re.compile(r"(?:.*[.>])?command(?:->name)?")  # Its name can have two keywords.
 MESSAGE = re.compile(r"(?:.*[._>])?(?:reason|cause|message|failure|refusal|remedy|fault|obstacle"
                      r"|(?:err|failure|problem)(?:\.|->)text)")
-# These also apply to the commands and the console.
 DIAGNOSTIC_SEARCHES = {
     ".c": re.compile(r"\b(?:str(?:case)?str|strn(?:case)?cmp|sscanf|has_prefix)\(\s*[\w>.\[\]-]*"
                      r"\b(?:message|detail|advice|remedy|sentence|err(?:\.|->)text),"),
@@ -50,6 +52,8 @@ def find_inspections(source: str) -> Iterator[int]:
     constants = dict(CONSTANT.findall(source))
     for call in re.finditer(rf"\b({'|'.join(SEARCHES | COMPARISONS)})(?=\()", source):
         arguments = [constants.get(one, one) for one in split_arguments(source, call.end())]
+        if any(COMMAND.fullmatch(one) for one in arguments):
+            continue
         has_constant = any(one.startswith('"') for one in arguments)
         if any(SENTENCE.fullmatch(one) or (
                 MESSAGE.fullmatch(one) and (has_constant or call[0] in SEARCHES))
@@ -61,7 +65,7 @@ def check_file(path: pathlib.Path) -> list[int]:
     source = path.read_text("utf-8")
     lines = {source.count("\n", 0, found.start()) + 1
              for found in DIAGNOSTIC_SEARCHES[path.suffix].finditer(source)}
-    if path.suffix == ".c" and not path.is_relative_to(TOP / "tools"):
+    if path.suffix == ".c":
         lines.update(find_inspections(source))
     return sorted(lines)
 

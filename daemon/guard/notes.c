@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "daemon/guard/logger.h"
+#include "guard/test_record.h"
 #include "sys/clock.h"
 #include "sys/retire.h"
 
@@ -124,36 +125,26 @@ test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms
         notes->refused[0] = '\0';
     }
     if (outcome == LATE || outcome == NEVER) {
-        mu_guardd_log_kind(MU_LOG_WATCHDOG_TEST_FAILED, "watchdog test failed%s",
-                           strstr(notes->last_test, ": "));
+        mu_guardd_log_kind(MU_LOG_WATCHDOG_TEST_FAILED, "watchdog test failed: %s",
+                           mu_test_record_decode(notes->last_test).text);
     } else if (outcome != RUNNING) {
-        mu_guardd_log(outcome == PASSED ? MU_TRACE_INFO : MU_TRACE_WARNING, "watchdog test%s",
-                      strstr(notes->last_test, ": "));
+        mu_guardd_log(outcome == PASSED ? MU_TRACE_INFO : MU_TRACE_WARNING, "watchdog test: %s",
+                      mu_test_record_decode(notes->last_test).text);
     }
-}
-
-static int64_t
-test_number(const struct mu_guardd_notes *notes, const char *key)
-{
-    const char *found = strstr(notes->last_test, key);
-    int64_t number = found ? strtoll(found + strlen(key), NULL, 10) : 0;
-
-    return number > 0 && number < INT32_MAX ? number : 0;
 }
 
 /* The stored progress is the last sign of life, and so slightly before the reset. */
 static void
 test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
 {
-    static const char head[] = "running time=";
-    const char *time = notes->last_test + strlen(head);
-    int64_t elapsed_ms = test_number(notes, " elapsed_ms=");
+    const struct mu_test_record test = mu_test_record_decode(notes->last_test);
+    int64_t elapsed_ms = test.elapsed_ms;
 
-    if (strncmp(notes->last_test, head, strlen(head)) != 0) {
+    if (strcmp(test.result, "running") != 0) {
         return;
     }
-    (void)mu_text_format(notes->test_time, MU_TIME_SIZE, "%.*s", (int)strcspn(time, " "), time);
-    notes->test_timeout_ms = test_number(notes, " timeout_ms=");
+    memcpy(notes->test_time, test.time, MU_TIME_SIZE);
+    notes->test_timeout_ms = test.timeout_ms;
     test_set(notes,
              !has_rebooted                                        ? INTERRUPTED
              : elapsed_ms > late_limit_ms(notes->test_timeout_ms) ? LATE
@@ -161,12 +152,6 @@ test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
              : elapsed_ms < earliest_ms(notes->test_timeout_ms)   ? EARLY
                                                                   : PASSED,
              elapsed_ms);
-}
-
-static bool
-test_has_result(const struct mu_guardd_notes *notes, const char *result)
-{
-    return strncmp(notes->last_test, result, strlen(result)) == 0;
 }
 
 /* A pass says nothing about another timeout: the error of a device can be fixed or proportional. */
@@ -177,10 +162,11 @@ mu_guardd_notes_apply_test(const struct mu_guardd_notes *notes, const char *name
     if (answer->fault || strcmp(notes->tested, name) != 0) {
         return;
     }
-    if (!test_has_result(notes, "passed")) {
-        answer->timing =
-            test_has_result(notes, "late") ? MU_GUARD_TIMING_LATE : MU_GUARD_TIMING_UNTESTED;
-    } else if (test_number(notes, " timeout_ms=") == answer->timeout_ms) {
+    if (!mu_test_record_has_result(notes->last_test, "passed")) {
+        answer->timing = mu_test_record_has_result(notes->last_test, "late")
+                             ? MU_GUARD_TIMING_LATE
+                             : MU_GUARD_TIMING_UNTESTED;
+    } else if (mu_test_record_decode(notes->last_test).timeout_ms == answer->timeout_ms) {
         answer->timing = MU_GUARD_TIMING_EXACT;
     }
 }

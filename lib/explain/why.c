@@ -66,7 +66,7 @@ mu_why_named(const struct mu_why *why, const char *id, const char *text)
     const char *verb = after_prefix(text, "it ");
     const char *owned = after_prefix(text, "its ");
 
-    if (strcmp(text, NO_QUORUM) == 0 || strcmp(text, NO_DEVICE) == 0) {
+    if (text == NO_QUORUM || text == NO_DEVICE) {
         return text;
     }
     if (verb) {

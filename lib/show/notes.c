@@ -601,7 +601,7 @@ compare_config(struct pass *pass)
         note_kept(pass, kept);
     }
     mu_text_format(text, sizeof(text),
-                   "configuration %" PRId64 ".%" PRId64 " by %s%s%s",
+                   "revision %" PRId64 ".%" PRId64 " by %s%s%s",
                    state->admin_epoch, state->config_epoch, newest->author.user,
                    *newest->author.message ? MU_NOTES_MESSAGE_SEPARATOR : "",
                    mu_revision_message(pass->arena, &newest->author));

@@ -276,20 +276,20 @@ age_of(const struct page *page, int64_t when_ms)
     return mu_arena_strdup(page->text->arena, text);
 }
 
-/* Wraps one step, but never within the command after "run: ", which is to be pasted. */
+/* Wraps one step, but never within a command after a colon, which is to be pasted. */
 static void
 write_step(const struct page *page, char *step, unsigned column, unsigned indent)
 {
-    char *run = strstr(step, "run: muster ");
+    char *run = strstr(step, ": muster ");
 
     if (!run || column + mu_table_length(step) <= page->view->width) {
         mu_table_wrap(step, column, indent, page->view->width, page->text);
         return;
     }
-    run[strlen("run:")] = '\0';
+    run[1] = '\0';
     mu_table_wrap(step, column, indent, page->view->width, page->text);
     mu_text_buffer_add(page->text, "\n%*s%s", (int)indent, "",
-                       mu_text_clean(page->text->arena, run + strlen("run: "), MU_TEXT_LINE));
+                       mu_text_clean(page->text->arena, run + 2, MU_TEXT_LINE));
 }
 
 /* Returns the first "; " that is not in parentheses, or null. */

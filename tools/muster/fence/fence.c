@@ -9,6 +9,7 @@
 #include "api/fence_answers.h"
 #include "base/name_ranges.h"
 #include "base/seconds.h"
+#include "guard/test_record.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -52,12 +53,9 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
                          mu_seconds_format(arena, mu_field_number(lease, "wait_ms")),
                          mu_seconds_format(arena, mu_field_number(lease, "outage_ms")));
     }
-    if (test && strstr(test, ": ")) {
-        test = strstr(test, ": ") + 2;
-    }
     if (mu_field_text(lease, "watchdog")) {
         mu_output_format("    watchdog %s, last test: %s\n", mu_field_text(lease, "watchdog"),
-                         test ? test : "none");
+                         test ? mu_test_record_decode(test).text : "none");
     }
     if (advice.text) {
         mu_output_format("    %s\n    %s\n", advice.text, advice.remedy);

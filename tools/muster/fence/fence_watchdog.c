@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "guard/test_record.h"
 #include "show/hazard.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -220,13 +221,6 @@ node_ask(struct mu_tool *tool, const struct test *test, const char *verb)
     return code;
 }
 
-static bool
-result_is(const char *result, const char *keyword)
-{
-    return strcspn(result, " ") == strlen(keyword) &&
-           strncmp(result, keyword, strlen(keyword)) == 0;
-}
-
 /* Takes the result once the node reports a finished test other than the one before. */
 static bool
 is_finished(const json_t *status, void *context)
@@ -236,7 +230,7 @@ is_finished(const json_t *status, void *context)
     const char *result =
         mu_field_text(test->is_remote ? node : json_object_get(node, "lease"), "last_test");
 
-    if (!result || result_is(result, "running") || strcmp(result, test->result) == 0) {
+    if (!result || mu_test_record_has_result(result, "running") || strcmp(result, test->result) == 0) {
         return false;
     }
     mu_text_format(test->result, sizeof(test->result), "%s", result);
@@ -261,28 +255,20 @@ result_wait(struct mu_tool *tool, struct test *test)
                         (long long)(wait_ms / 1000), test->node, test->node);
 }
 
-static json_t *
-number_json(const char *result, const char *key)
-{
-    const char *at = strstr(result, key);
-    long long number = at ? strtoll(at + strlen(key), NULL, 10) : 0;
-
-    return number > 0 ? json_integer(number) : NULL;
-}
-
 static int
 result_print(struct mu_tool *tool, const struct test *test)
 {
-    const char *result = test->result;
-    const char *keyword = mu_arena_strndup(&tool->arena, result, strcspn(result, " "));
-    const char *text = strstr(result, ": ") ? strstr(result, ": ") + 2 : result;
-    bool has_passed = result_is(result, "passed");
+    const struct mu_test_record record = mu_test_record_decode(test->result);
+    bool has_passed = strcmp(record.result, "passed") == 0;
 
     if (!mu_tool_answer(tool, json_pack("{s:s, s:b, s:s, s:o?, s:o?, s:s}", "node", test->node,
-                                        "passed", has_passed, "result", keyword, "timeout_ms",
-                                        number_json(result, " timeout_ms="), "elapsed_ms",
-                                        number_json(result, " elapsed_ms="), "text", text))) {
-        mu_output_format("%s: %s: %s\n", test->node, has_passed ? "passed" : "NOT passed", text);
+                                        "passed", has_passed, "result", record.result, "timeout_ms",
+                                        record.timeout_ms ? json_integer(record.timeout_ms) : NULL,
+                                        "elapsed_ms",
+                                        record.elapsed_ms ? json_integer(record.elapsed_ms) : NULL,
+                                        "text", record.text))) {
+        mu_output_format("%s: %s: %s\n", test->node, has_passed ? "passed" : "NOT passed",
+                         record.text);
     }
     return has_passed ? MU_TOOL_OK : MU_TOOL_WARNED;
 }

@@ -46,20 +46,6 @@ write_chained(const struct mu_tool *tool, const json_t *note)
                      cause ? arrow : "", cause ? " " : "", cause ? cause : "");
 }
 
-/* Returns the text of a note without "configuration", which its kind already shows. */
-static const char *
-text_beside_kind(const json_t *note)
-{
-    static const char prefix[] = "configuration ";
-    const char *text = mu_field_text(note, "text");
-
-    if (text && mu_field_is(note, "kind", "configuration") &&
-        strncmp(text, prefix, strlen(prefix)) == 0) {
-        return text + strlen(prefix);
-    }
-    return text ? text : "";
-}
-
 /* Returns how a timeline began, as the predicate of its node or resource. */
 static const char *
 beginning_of(const json_t *timeline)
@@ -79,7 +65,7 @@ write_note(const struct mu_tool *tool, const json_t *note)
 
     (void)tool;
     mu_output_format("%-24s  %-13s %s\n", at, kind ? kind : "",
-                     text_beside_kind(note));
+                     mu_field_text_or(note, "text", ""));
 }
 
 static void
@@ -374,7 +360,7 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
         mu_output_format("  %8lld ms  %-13s %s\n",
                          (long long)mu_field_number(step, "after_ms"),
                          mu_field_text(step, "kind"),
-                         text_beside_kind(step));
+                         mu_field_text_or(step, "text", ""));
     }
     if (json_is_integer(settled)) {
         mu_output_format("  %8lld ms  cluster idle\n",

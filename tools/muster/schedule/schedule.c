@@ -105,7 +105,6 @@ mu_schedule_is_started(const json_t *instance)
 const char *
 mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node)
 {
-    static const char cleanup[] = "muster resource cleanup ";
     const json_t *problem;
     size_t i;
 
@@ -116,7 +115,7 @@ mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node)
 
         if (what && command && mu_text_is_instance(what, id) &&
             (!node || mu_field_is(problem, "node", node)) &&
-            strncmp(command, cleanup, strlen(cleanup)) == 0) {
+            (mu_field_is(problem, "remedy", "cleanup") || mu_field_is(problem, "code", "resource"))) {
             return command;
         }
     }
