@@ -24,6 +24,7 @@ static struct mu_state state;
 static struct mu_state_member member;
 static struct mu_api_credentials client;
 static const char *refusal;
+static const char *refused_field;
 
 static void
 become(const char *user)
@@ -82,6 +83,7 @@ admit(char *text, struct mu_job_entry *ret_entry)
     r = mu_job_request_read(request, &client, &arena, ret_entry, &err);
     r = r < 0 ? r : mu_job_request_admit(&state, &client, ret_entry, &err);
     refusal = mu_arena_strdup(&arena, err.text);
+    refused_field = err.field;
     json_decref(request);
     return r;
 }
@@ -161,6 +163,21 @@ transfer(void)
     ck_assert_uint_eq(copy.totals.users_count, state.jobs.totals.users_count);
     state.jobs = copy;
 }
+
+START_TEST(a_refusal_names_the_option)
+{
+    const char *const cases[][2] = {{mu_text_make(&arena, "'name':'%0999d'", 1), "--name"},
+                                    {mu_text_make(&arena, "'queue':'%0999d'", 1), "--queue"},
+                                    {"'once':true,'retries':1", "--retries"},
+                                    {"'needs':{'cpu':-1}", "--need"},
+                                    {"'script':' '", "command"}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        ck_assert_int_lt(submit(cases[i][0]), 0);
+        ck_assert_pstr_eq(refused_field, cases[i][1]);
+    }
+}
+END_TEST
 
 START_TEST(tasks_are_cancelled_and_retried_by_index)
 {
@@ -641,6 +658,7 @@ main(void)
 
     tcase_set_timeout(tcase, 120);
     tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, a_refusal_names_the_option);
     tcase_add_test(tcase, tasks_are_cancelled_and_retried_by_index);
     tcase_add_test(tcase, requests_for_tasks_leave_no_garbage);
     tcase_add_test(tcase, deadline_reaches_tasks_before_a_cancelled_one);

@@ -36,6 +36,7 @@ bundle_check(const struct mu_config *config, const struct mu_job *job, struct mu
                   "cannot run a job inside bundle \"%s\"; to run it on a host of the bundle, use "
                   "--with %s",
                   config->resources[bundle].id, config->resources[bundle].id);
+    mu_errbuf_set_field(err, node && node->remote_kind == MU_REMOTE_KIND_BUNDLE ? "--node" : "--with");
     return -EINVAL;
 }
 

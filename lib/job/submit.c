@@ -16,18 +16,22 @@ enum { SCRIPT_ROOM = MU_JOB_SCRIPT_SIZE_MAX + 16 };
 /* A schedule that submits so long after the due time is catching up on a missed run. */
 enum { CATCH_UP_MS = 60000 };
 
-static bool
-has_long_name(const struct mu_job *job)
+/* Returns the option whose value is too long, or null. */
+static const char *
+excess_find(const struct mu_job *job)
 {
-    const char *const names[] = {job->name, job->user,     job->queue,
-                                 job->node, job->resource, job->series};
+    const char *const names[][2] = {{"--name", job->name},     {"--user", job->user},
+                                    {"--queue", job->queue},   {"--node", job->node},
+                                    {"--with", job->resource}, {"series", job->series}};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (strlen(names[i]) >= MU_NAME_SIZE_MAX) {
-            return true;
+        if (strlen(names[i][1]) >= MU_NAME_SIZE_MAX) {
+            return names[i][0];
         }
     }
-    return false;
+    return job->needs_count > MU_JOB_NEEDS_MAX   ? "--need"
+           : job->after_count > MU_JOB_AFTER_MAX ? "--after"
+                                                 : NULL;
 }
 
 static int
@@ -38,10 +42,12 @@ options_check(const struct mu_job *job, struct mu_errbuf *err)
     if (job->first_index + steps * job->index_step > MU_JOB_INDEX_MAX) {
         mu_errbuf_set(err, "the highest task index is %d; use a lower first index or step",
                       MU_JOB_INDEX_MAX);
+        mu_errbuf_set_field(err, "--array");
         return -E2BIG;
     }
     if (job->retry_delay_ms < 0 || (job->retry_delay_ms > 0 && job->retries == 0)) {
         mu_errbuf_set(err, "a retry delay has no effect without retries; add --retries N");
+        mu_errbuf_set_field(err, "--retries");
         return -EINVAL;
     }
     return 0;
@@ -55,6 +61,7 @@ mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
                       "a job must have 1 to %d tasks, not %u; split it "
                       "into several jobs",
                       MU_JOB_PARTS_MAX, job->parts);
+        mu_errbuf_set_field(err, "--array");
         return -E2BIG;
     }
     if (job->spec.size > MU_JOB_SPEC_SIZE_MAX + (job->has_options ? SCRIPT_ROOM : 0)) {
@@ -65,24 +72,26 @@ mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
         mu_errbuf_set_field(err, "command");
         return -E2BIG;
     }
-    if (job->needs_count > MU_JOB_NEEDS_MAX || job->after_count > MU_JOB_AFTER_MAX ||
-        has_long_name(job)) {
+    if (excess_find(job)) {
         mu_errbuf_set(err,
                       "a job is limited to %d capacity requirements, %d "
                       "dependencies, and names of %d characters",
                       MU_JOB_NEEDS_MAX, MU_JOB_AFTER_MAX, MU_NAME_SIZE_MAX - 1);
+        mu_errbuf_set_field(err, excess_find(job));
         return -E2BIG;
     }
     for (uint32_t i = 0; i < job->needs_count; i++) {
         if (job->needs[i].amount < 0 || !*job->needs[i].name) {
             mu_errbuf_set(err, "invalid capacity requirement: expected a name "
                                "and a non-negative number, such as cpu=2");
+            mu_errbuf_set_field(err, "--need");
             return -EINVAL;
         }
     }
     if (job->is_once && job->retries > 0) {
         mu_errbuf_set(err, "a job that runs at most once cannot have retries; "
                            "specify only one of the two");
+        mu_errbuf_set_field(err, "--retries");
         return -EINVAL;
     }
     return options_check(job, err);

@@ -43,7 +43,7 @@ take_one(struct form *form, const char *name, bool is_selecting)
     size_t cursor = 0;
 
     if (value && !value[0] && !form->code) {
-        form->code = mu_tool_usage(form->tool, "option \"%s\" needs a value", name);
+        form->code = mu_tool_reject(form->tool, MU_TOOL_USAGE, name, "option \"%s\" needs a value", name);
     }
     while (value && !form->code && (other = mu_arguments_next(form->tool, name, &cursor))) {
         if (strcmp(other, value) != 0 && is_selecting) {

@@ -137,10 +137,10 @@ script_put(struct mu_tool *tool, const char *path, json_t *job)
         return mu_error_file(tool, "read", path, error);
     }
     if (strlen(text) != size) {
-        return mu_tool_fail(tool,
-                            "cannot use \"%s\" as a script: it contains NUL bytes; save it as "
-                            "UTF-8, or if it is a program, specify it after \"--\"",
-                            path);
+        return mu_tool_reject(tool, MU_TOOL_FAILED, "command",
+                              "cannot use \"%s\" as a script: it contains NUL bytes; save it as "
+                              "UTF-8, or if it is a program, specify it after \"--\"",
+                              path);
     }
     if (strncmp(text, "#SBATCH", strlen("#SBATCH")) == 0 || strstr(text, "\n#SBATCH")) {
         mu_tool_warn(tool, "the #SBATCH lines of the script have no effect; specify these "
