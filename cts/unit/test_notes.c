@@ -633,6 +633,18 @@ START_TEST(a_restricted_user_does_not_get_the_resources_of_a_failback)
 }
 END_TEST
 
+START_TEST(a_procedure_has_a_start_and_an_end)
+{
+    state.wall_ms = 2000;
+    state.jobs.procedures.current = (struct mu_procedure){
+        .kind = MU_PROCEDURE_DRAIN, .node = "node2", .started_ms = 2000, .until_ms = 9000};
+    ck_assert_str_eq(text_of(look(2000, true), "text"), "drain on node2 started");
+    ck_assert_ptr_null(look(3000, true));
+    state.wall_ms = 9001;
+    ck_assert_str_eq(text_of(look(9001, true), "text"), "drain on node2 ended");
+}
+END_TEST
+
 START_TEST(a_restricted_user_does_not_get_the_message_of_a_revision)
 {
     /* As release 0.2 has stored it, and as its nodes send it. */
@@ -678,6 +690,7 @@ main(void)
     int failed;
 
     tcase_add_checked_fixture(all, setup, teardown);
+    tcase_add_test(all, a_procedure_has_a_start_and_an_end);
     tcase_add_test(all, a_start_leads_back_to_the_loss_of_a_node);
     tcase_add_test(all, a_timeline_tells_each_step_in_milliseconds);
     tcase_add_loop_test(all, a_result_has_the_same_id_whenever_a_node_looks, 0, 4);

@@ -14,7 +14,7 @@
 enum { LIMIT_DEFAULT = 100, TEXT_LENGTH_MAX = 256, LIST_LENGTH_MAX = 8192, KIND_SIZE = 32 };
 
 static const char KINDS[] = "balance begin configuration coordinator drill fencing job lease node "
-                            "plan resilience result update view";
+                            "plan procedure resilience result update view";
 
 /* An empty filter is no filter. */
 static int

@@ -90,6 +90,8 @@ struct mu_notes {
     uint64_t plan_number;
     uint64_t jobs_decided;
     uint64_t update_serial;
+    struct mu_procedure procedure; /* Its node is in 'procedure_node'. */
+    char procedure_node[MU_NAME_SIZE_MAX];
     int64_t job_ended_ms; /* When the newest run of a job had ended. */
     int32_t next_call_id;
     int64_t splits_ms[MU_MEMBERS_COUNT_MAX]; /* Like sight->splits; 0: not noted. */
@@ -842,6 +844,34 @@ compare_update(struct pass *pass)
     }
 }
 
+/* An update has events of its own. */
+static void
+note_procedure(struct pass *pass, const struct mu_procedure *one, const char *verb)
+{
+    struct link link = link_make(NULL, "w%" PRId64 "%c", one->started_ms, verb[0]);
+
+    if (one->kind > MU_PROCEDURE_UPDATE && pass->history->has_seen) {
+        note(pass, &(struct about){.kind = "procedure", .node = *one->node ? one->node : NULL}, &link,
+             mu_text_make(pass->arena, "%s%s%s %s", mu_procedure_kind_name(one->kind),
+                          *one->node ? " on " : "", one->node, verb));
+    }
+}
+
+static void
+compare_procedure(struct pass *pass)
+{
+    struct mu_notes *history = pass->history;
+    const struct mu_procedure now = mu_procedure_find(&pass->state->jobs, pass->state->wall_ms);
+
+    if (now.kind != history->procedure.kind || now.started_ms != history->procedure.started_ms) {
+        note_procedure(pass, &history->procedure, "ended");
+        note_procedure(pass, &now, "started");
+        mu_text_format(history->procedure_node, sizeof(history->procedure_node), "%s", now.node);
+        history->procedure = now;
+        history->procedure.node = history->procedure_node;
+    }
+}
+
 /* Jobs that have ended without success; that they succeed is no news. */
 static void
 compare_jobs(struct pass *pass)
@@ -1171,6 +1201,7 @@ mu_notes_update(struct mu_notes *history,
     }
     mu_arena_reset(&history->scratch);
     pass_index(&pass);
+    compare_procedure(&pass);
     if (history->has_seen) {
         compare_splits(&pass);
         compare_view(&pass);

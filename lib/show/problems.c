@@ -1209,6 +1209,7 @@ add_update(struct report *report)
     if (other.kind > MU_PROCEDURE_UPDATE) {
         add(report, &(struct mu_diagnostic){.severity = MU_SEVERITY_NOTICE,
                                             .code = MU_CODE_PROCEDURE,
+                                            .object = "procedure",
                                             .message = mu_procedure_describe(&other, report->arena),
                                             .detail = "other planned work waits until it has finished",
                                             .since_ms = other.started_ms});

@@ -7,7 +7,7 @@ import {link} from "../core/widgets.js";
 export const KINDS = {
   node: "Node", fencing: "Fencing", result: "Operation", configuration: "Configuration", view: "Membership",
   coordinator: "Coordinator", lease: "Self-fencing", resilience: "Resilience", job: "Job", balance: "Load",
-  update: "Update", drill: "Drill", plan: "Plan", begin: "Initiated",
+  update: "Update", drill: "Drill", procedure: "Procedure", plan: "Plan", begin: "Initiated",
 };
 
 export const kindName = event => el("span", {class: "dim"}, KINDS[event.kind] ?? event.kind);
