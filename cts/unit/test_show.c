@@ -643,6 +643,9 @@ static const struct {
     {CHECKED DRILLED("outdated"), 1, "unknown"},
     {CHECKED "'faults': []", 1, "unknown"},
     {CHECKED "'self_fencing': {'unknown': 1}, " DRILLED("passed"), 1, "unknown"},
+    {CHECKED "'forced': true, " DRILLED("passed"), 1, "at risk"},
+    {CHECKED DRILLED("passed") "}, 'problems': [{'code': 'split-brain', 'severity': 'warning', "
+                               "'node': 'n1', 'text': ''}], 'procedure': {", 1, "at risk"},
     {DRILLED("passed"), 1, "unknown"},
     {"'faults': [{'node': 'n1', 'fencing': 'off'}], " DRILLED("passed"), 1, "at risk"},
 };

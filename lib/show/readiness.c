@@ -5,7 +5,18 @@
 
 /* From the best to the worst. */
 enum state { STATE_OK, STATE_OFF, STATE_WARNING, STATE_UNKNOWN, STATE_FAILED };
-enum area { CONFIGURATION, NODES, AUDIT, FENCING, SELF_FENCING, DRILLS, AREAS_COUNT };
+enum area {
+    CONFIGURATION,
+    NODES,
+    QUORUM,
+    AUDIT,
+    FENCING,
+    SELF_FENCING,
+    ROOMS,
+    DRILLS,
+    PROCEDURE,
+    AREAS_COUNT,
+};
 
 struct result {
     enum state state;
@@ -18,10 +29,13 @@ static const struct {
 } areas[AREAS_COUNT] = {
     [CONFIGURATION] = {"configuration", "muster verify"},
     [NODES] = {"nodes", "muster status"},
+    [QUORUM] = {"quorum", "muster status"},
     [AUDIT] = {"audit", "muster audit"},
     [FENCING] = {"fencing", "muster fence check"},
     [SELF_FENCING] = {"self-fencing", "muster fence check"},
+    [ROOMS] = {"rooms", NULL},
     [DRILLS] = {"drills", "muster drill"},
+    [PROCEDURE] = {"procedure", "muster status"},
 };
 
 static void
@@ -32,15 +46,12 @@ worsen(struct result *result, enum state state, const char *text)
     }
 }
 
-static enum area
-area_of(enum mu_code code)
-{
-    return code == MU_CODE_FENCING        ? FENCING
-           : code == MU_CODE_SELF_FENCING ? SELF_FENCING
-           : code == MU_CODE_NODE || code == MU_CODE_QUORUM || code == MU_CODE_DAEMON
-               ? NODES
-               : CONFIGURATION;
-}
+/* All other codes concern the configuration or resources. */
+static const enum area code_areas[MU_CODES_COUNT] = {
+    [MU_CODE_DAEMON] = NODES,     [MU_CODE_NODE] = NODES,
+    [MU_CODE_QUORUM] = QUORUM,    [MU_CODE_SPLIT_BRAIN] = QUORUM,
+    [MU_CODE_FENCING] = FENCING,  [MU_CODE_SELF_FENCING] = SELF_FENCING,
+    [MU_CODE_UPDATE] = PROCEDURE, [MU_CODE_PROCEDURE] = PROCEDURE};
 
 static bool
 is_positive(const json_t *object, const char *name)
@@ -52,16 +63,16 @@ is_positive(const json_t *object, const char *name)
 static void
 problem_count(const json_t *problem, struct result *results, struct mu_arena *arena)
 {
-    static const enum mu_code codes[] = {MU_CODE_DAEMON, MU_CODE_QUORUM, MU_CODE_NODE,
-                                         MU_CODE_FENCING, MU_CODE_SELF_FENCING};
     const char *severity = mu_field_text(problem, "severity");
     const char *node = mu_field_text(problem, "node");
 
-    for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
-        if (mu_field_is(problem, "code", mu_diagnostic_code_name(codes[i])) &&
+    for (enum mu_code code = MU_CODE_NONE; code < MU_CODES_COUNT; code++) {
+        if (code_areas[code] != CONFIGURATION &&
+            mu_field_is(problem, "code", mu_diagnostic_code_name(code)) &&
             !mu_text_equal_or_null(severity, "notice")) {
-            worsen(&results[area_of(codes[i])],
-                   mu_text_equal_or_null(severity, "error") ? STATE_FAILED : STATE_WARNING,
+            bool has_failed = mu_text_equal_or_null(severity, "error") || code == MU_CODE_SPLIT_BRAIN;
+
+            worsen(&results[code_areas[code]], has_failed ? STATE_FAILED : STATE_WARNING,
                    mu_text_make(arena, "%s: %s", node ? node : mu_field_text(problem, "what"),
                                 mu_field_text(problem, "text")));
         }
@@ -108,18 +119,41 @@ drills_assess(const json_t *drill, struct mu_arena *arena)
                                                   mu_field_text(drill, "at"))};
 }
 
+/* Muster does not know where a node stands, so a lack is no fault by itself. */
+static struct result
+rooms_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
+{
+    if (!input->has_halves) {
+        return (struct result){STATE_OFF, "applies to an even number of four or more nodes"};
+    }
+    if (input->rooms_missing) {
+        return (struct result){STATE_OFF, mu_text_make(arena, "to survive the loss of either half "
+                                                       "of the nodes, add %s", input->rooms_missing)};
+    }
+    return (struct result){STATE_OK, "configured for the loss of either half of the nodes"};
+}
+
 static void
 cluster_assess(const struct mu_readiness_input *input, struct result *results,
                struct mu_arena *arena)
 {
     const json_t *cluster = json_object_get(input->status, "cluster");
     const json_t *problems = json_object_get(input->status, "problems");
+    const char *procedure = mu_field_text(json_object_get(input->status, "procedure"), "text");
 
+    results[PROCEDURE] = procedure ? (struct result){STATE_WARNING, procedure}
+                                   : (struct result){STATE_OK, "no planned work is in progress"};
+    results[ROOMS] = rooms_assess(input, arena);
+    results[QUORUM] = (struct result){STATE_OK, "no findings"};
     results[NODES] = (struct result){STATE_OK, "no findings"};
     results[FENCING] = (struct result){STATE_OK, "every online node passed the last fence check"};
     results[SELF_FENCING] = (struct result){STATE_OK, "no findings"};
     results[DRILLS] = drills_assess(json_object_get(cluster, "drill"), arena);
     fencing_assess(cluster, &results[FENCING], arena);
+    if (mu_field_is_true(cluster, "forced")) {
+        worsen(&results[QUORUM], STATE_FAILED,
+               "forced start: if the other nodes boot and cannot reach this one, resources can run twice");
+    }
     if (input->silent_count > 0) {
         worsen(&results[NODES], STATE_UNKNOWN, "not every node was checked");
     }
@@ -169,7 +203,7 @@ mu_readiness_build(const struct mu_readiness_input *input, struct mu_arena *aren
     for (size_t i = 0; i < input->findings->count; i++) {
         const struct mu_diagnostic *one = &input->findings->items[i];
 
-        worsen(&results[area_of(one->code)],
+        worsen(&results[code_areas[one->code]],
                one->severity == MU_SEVERITY_ERROR ? STATE_FAILED : STATE_WARNING, NULL);
     }
     for (enum area area = CONFIGURATION; area < AREAS_COUNT; area++) {

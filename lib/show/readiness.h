@@ -20,6 +20,8 @@ struct mu_readiness_input {
     uint32_t silent_count;            /* Nodes that have not answered. */
     bool has_fencing;
     bool has_self_fencing;
+    bool has_halves;           /* As mu_rooms_is_even(). */
+    const char *rooms_missing; /* As mu_rooms_list_missing(). */
     bool needs_drill; /* A drill would test at least one resource. */
 };
 

@@ -132,6 +132,9 @@ cluster_build(const struct mu_sight *sight, const struct mu_leases *leases, stru
         newest ? or_null(mu_revision_message(arena, &newest->author)) : NULL);
     fields_add(cluster, verdict_build(sight, arena));
     fields_add(cluster, mu_hazard_build(sight, arena));
+    if (state && state->is_forced && state->members_count < mu_state_count_voters(state)) {
+        (void)json_object_set_new(cluster, "forced", json_true());
+    }
     (void)json_object_set_new(cluster, "self_fencing",
                               mu_self_fencing_build(leases, state, arena));
     (void)json_object_set_new(cluster, "remote_fencing_paused",

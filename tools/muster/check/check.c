@@ -16,6 +16,7 @@
 #include "show/diagnostic.h"
 #include "show/hazard.h"
 #include "show/readiness.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
@@ -30,6 +31,7 @@
 #include "tools/muster/configure/access.h"
 #include "whatif/finding.h"
 #include "whatif/finding_lease.h"
+#include "whatif/rooms.h"
 
 enum { NODES_NAMED_MAX = 8, NAMES_LENGTH_MAX = 240 };
 
@@ -285,10 +287,16 @@ readiness_build(const struct check *check, const struct mu_finding_view *view)
                                        .verdict = verdict_get(check),
                                        .has_fencing = config->options.fencing_enabled,
                                        .has_self_fencing = view->leases != NULL};
+    uint32_t voters = 0;
 
     for (uint32_t i = 0; i < check->machines_count; i++) {
         input.silent_count += !check->machines[i].has_answered;
+        voters += !check->machines[i].is_remote;
     }
+    input.has_halves = mu_rooms_is_even(voters);
+    input.rooms_missing = mu_rooms_list_missing(
+        &check->tool->arena, view->leases ? &view->leases->policy : &(struct mu_lease_policy){0},
+        view->quorum && view->quorum->device);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         input.needs_drill |= mu_drill_is_covered(config, i);
     }
@@ -437,6 +445,20 @@ write_findings(const struct check *check)
     }
 }
 
+/* Returns the exit code. */
+static int
+result_print(const struct check *check)
+{
+    if (!mu_arguments_has(check->tool, "--verdict")) {
+        write_findings(check);
+        return check->findings.count > 0 ? MU_TOOL_WARNED : MU_TOOL_OK;
+    }
+    if (!mu_tool_answer(check->tool, json_pack("{s:O}", "failover", check->readiness))) {
+        mu_output_line(mu_field_text(check->readiness, "state"));
+    }
+    return mu_field_is(check->readiness, "state", "ready") ? MU_TOOL_OK : MU_TOOL_WARNED;
+}
+
 int
 mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -446,7 +468,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
     struct mu_cib_edit edit;
     int code;
 
-    if (argc == 1 && strcmp(argv[0], "fencing") == 0) {
+    if (argc == 1 && strcmp(argv[0], "fencing") == 0 && !mu_arguments_has(tool, "--verdict")) {
         return mu_muster_fence_check(tool, 0, NULL);
     }
     if (argc > 0) {
@@ -487,8 +509,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
         }
         check->access = mu_access_lines(tool, edit.doc);
         check->readiness = readiness_build(check, &view);
-        write_findings(check);
-        code = check->findings.count > 0 ? MU_TOOL_WARNED : MU_TOOL_OK;
+        code = result_print(check);
     }
     json_decref(check->readiness);
     json_decref(check->status);
