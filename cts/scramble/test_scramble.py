@@ -79,13 +79,26 @@ class Scrambled(OnFile):
         self.assertNotIn("not found", error)
         self.assertIn("not found", error.lower())
 
+    def test_a_reader_of_a_message_is_detected(self) -> None:
+        """The exit code of this program depends on a message from another object."""
+        os.mkdir(f"{self.folder}/lib")
+        self.write("lib/writer.c", 'const char *cause = "the node is offline";')
+        self.write("lib/reader.c", '#include <string.h>\nextern const char *cause;\n'
+                                   'int main(void) { return !strstr(cause, "offline"); }')
+        subprocess.check_call(["cc", "-c", "writer.c", "reader.c"], cwd=f"{self.folder}/lib")
+        link = ["cc", "lib/writer.o", "lib/reader.o", "-o"]
+        subprocess.check_call([*link, "reader"], cwd=self.folder)
+        subprocess.check_call([TOP / "cts/scramble/link.py", *link, "reader-scrambled"], cwd=self.folder)
+        with self.assertRaisesRegex(AssertionError, "Tuples differ"):
+            self.run_both(f"{self.folder}/reader", "")
+
     def test_plans_verdicts_and_findings(self) -> None:
         paths = sorted((TOP / "cts/audit").glob("*.xml"))
         self.assertTrue(paths)
         for path in paths:
             cib = path.read_text(encoding="utf-8")
             resource = re.findall(r'<primitive id="([^"]+)"', cib)[-1]
-            for line in "audit", "check", f"why {resource}", "simulate node-down n1":
+            for line in "audit", "check", "check --verdict", f"why {resource}", "simulate node-down n1":
                 with self.subTest(path=path.name, line=line):
                     self.answer(line, cib)
 
