@@ -840,6 +840,14 @@ START_TEST(a_daemon_that_is_too_old_is_named)
     answer = mu_show_status(&sight, &arena);
     one = find(json_object_get(answer, "problems"), "what", "node3");
     ck_assert_ptr_nonnull(strstr(text_of(one, "next"), "upgrade"));
+    ck_assert_str_eq(text_of(one, "severity"), "warning");
+    json_decref(answer);
+
+    nodes[2].state = MU_NODE_STATE_UNCLEAN;
+    answer = mu_show_status(&sight, &arena);
+    one = find(json_object_get(answer, "problems"), "what", "node3");
+    ck_assert_str_eq(text_of(one, "remedy"), "upgrade");
+    ck_assert_str_eq(text_of(one, "severity"), "error");
     json_decref(answer);
 }
 END_TEST

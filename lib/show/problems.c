@@ -21,6 +21,7 @@
 #include "show/hazard.h"
 #include "show/history_index.h"
 #include "show/job_problems.h"
+#include "show/outdated.h"
 #include "show/remote.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
@@ -131,20 +132,10 @@ add_waiting(struct report *report)
 static void
 add_unsupported(struct report *report)
 {
-    add(report,
-        &(struct mu_diagnostic){
-            .object = "cluster",
-            .message = mu_text_make(report->arena,
-                                    "this node cannot join: musterd on %s is "
-                                    "older than release 0.3; the resources on "
-                                    "this node are not managed",
-                                    report->sight->unsupported),
-            .detail = "either install 0.3 on this node, restart musterd, and "
-                      "upgrade all nodes to 0.3 first, then to this version; or "
-                      "restart all nodes with this version in maintenance mode, "
-                      "which leaves the resources running; stopping musterd on "
-                      "this node can get the node fenced; see ROLLING UPGRADE in "
-                      "muster-setup(7)"});
+    const struct mu_diagnostic problem =
+        mu_outdated_describe_cluster(report->sight->unsupported, report->arena);
+
+    add(report, &problem);
 }
 
 /* Without a forced start it is a notice: an empty node of two also outlives its fencing. */
@@ -458,6 +449,14 @@ add_nodes(struct report *report)
         if (!mu_state_is_voter(node)) {
             continue;
         }
+        if (node->id == report->sight->outdated_id) {
+            const struct mu_diagnostic outdated = mu_outdated_describe_peer(node);
+
+            add(report, &outdated);
+            if (node->state != MU_NODE_STATE_UNCLEAN) {
+                continue;
+            }
+        }
         switch (node->state) {
         case MU_NODE_STATE_UNCLEAN:
             add_unclean(report, node);
@@ -495,11 +494,6 @@ add_nodes(struct report *report)
             add_pending_request(report, node);
             add_reset(report, node);
             continue;
-        }
-        if (node->id == report->sight->outdated_id) {
-            problem.message = "cannot join: its version of musterd is too old for "
-                              "this cluster";
-            problem.detail = "upgrade Muster on that node; see ROLLING UPGRADE in muster-setup(7)";
         }
         add(report, &problem);
     }

@@ -98,4 +98,7 @@ mu_muster_is_crm(const struct mu_tool *tool)
     return mu_text_equal(tool->program, "crm");
 }
 
+/* Refuses to end maintenance mode while a node is too old to join. Returns an exit code. */
+MU_NODISCARD int mu_muster_maintenance_check_end(struct mu_tool *tool);
+
 #endif /* MU_TOOLS_MUSTER_COMMANDS_H */

@@ -126,6 +126,9 @@ mu_muster_cluster_maintenance(struct mu_tool *tool, int argc, char **argv)
         return mu_muster_resource_maintenance(
             tool, 2, (char *[]){argv[0], word, NULL});
     }
+    if (strcmp(word, "false") == 0 && mu_muster_maintenance_check_end(tool) != MU_TOOL_OK) {
+        return MU_TOOL_FAILED;
+    }
     return mu_muster_configure_run(
         tool, 2,
         (char *[]){mu_arena_strdup(&tool->arena, "property"),

@@ -265,11 +265,39 @@ mu_muster_maintenance_start(struct mu_tool *tool, int argc, char **argv)
 }
 
 int
+mu_muster_maintenance_check_end(struct mu_tool *tool)
+{
+    json_t *status = tool->file || tool->is_forced ? NULL : mu_client_try_status();
+    const json_t *problems = json_object_get(status, "problems");
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; i < json_array_size(problems) && !code; i++) {
+        const json_t *one = json_array_get(problems, i);
+
+        if (mu_field_is(one, "remedy", "upgrade") && mu_field_is(one, "severity", "error")) {
+            code = mu_diagnostic_refuse(
+                tool,
+                mu_text_make(&tool->arena,
+                             "cannot end maintenance: node \"%s\" would be fenced, because its "
+                             "musterd is too old to join; upgrade Muster on that node and restart "
+                             "musterd, or use --force",
+                             mu_field_text(one, "what")),
+                true);
+        }
+    }
+    json_decref(status);
+    return code;
+}
+
+int
 mu_muster_maintenance_stop(struct mu_tool *tool, int argc, char **argv)
 {
     struct maintenance maintenance = {.is_stop = true};
     int code = read_target(tool, argc, argv, &maintenance);
 
+    if (!code && !maintenance.node && !maintenance.resource) {
+        code = mu_muster_maintenance_check_end(tool);
+    }
     return code ? code : mu_cib_edit_run(tool, change, &maintenance);
 }
 
