@@ -7,6 +7,8 @@ directory into which it was installed with "make install DESTDIR=...".
 """
 
 import contextlib
+import filecmp
+import json
 import os
 import shutil
 import signal
@@ -18,13 +20,15 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import test_database  # noqa: E402
-from lab import COMMAND_S, SKIPPED, Lab, run_tests  # noqa: E402
+from lab import COMMAND_S, SKIPPED, Lab, arming, run_tests  # noqa: E402
 
 OLD_COMMIT = "4d33d73270131a4f16a47dab5e5d54f7628d444c"  # Release 0.3.
 OLD_TREE = os.environ.get("MUSTER_OLD_TREE")
 GIT = ["git", "-c", "safe.directory=*", "-C", f"{HERE}/../.."]
 # The programs that run during the test: their installed paths, and the old make targets.
 PROGRAMS = {"/usr/sbin/musterd": "daemon/musterd",
+            "/usr/sbin/muster-guard": "daemon/muster-guard",
+            "/usr/sbin/muster-remoted": "daemon/muster-remoted",
             "/usr/sbin/muster": "tools/muster",
             "/usr/libexec/muster/muster-job": "daemon/muster-job",
             "/usr/libexec/muster/pcmk/crm_attribute": "tools/crm_attribute"}
@@ -82,7 +86,7 @@ class RollingUpgrade(test_database.DatabaseTest):
         return lab
 
     def start_old_release(self):
-        for node in self.lab.nodes:
+        for node in self.lab.nodes + self.lab.remotes:
             for path in PROGRAMS:
                 self.lab.shell(node, f"mv {path} {path}.new &&"
                                f" cp {self.folder}/{os.path.basename(path)} {path}")
@@ -216,6 +220,91 @@ class UpdateAcrossReleases(RollingUpgrade):
             self.assertEqual(self.resource(f"on-{node}")["nodes"], [node])
         self.good("node", "drain", "node2")
         self.assertEqual(self.lab.events("power-asked"), [])
+
+
+class AllFeatures(RollingUpgrade):
+    """Armed guards, armed remote nodes and a paused update."""
+
+    test_no_service_is_touched_and_each_job_runs_once = None
+
+    @classmethod
+    def make_lab(cls):
+        lab = Lab(3, "--share", cls.folder, "--no-daemon", "--watchdog", "--no-arm", "--no-connect",
+                  remote=2, token_ms=3000)
+        lab.has_daemon = False
+        return lab
+
+    def prepare_lab(self):
+        self.start_old_release()
+        self.lab.wait_online()
+        for node in self.lab.nodes:
+            self.lab.ask("restart-guard", node)
+        arming.arm(self.lab.ask("status")["options"])
+        self.lab.install_agent("Dummy", RECORDER.format(
+            log=f"{self.folder}/calls", agent="/usr/lib/ocf/resource.d/heartbeat/Dummy"))
+        self.good("configure", "load", "update", "-", "--wait", text="".join(
+            f"primitive {node} ocf:pacemaker:remote params server={node}\n" for node in self.lab.remotes))
+        self.lab.wait_remotes()
+        self.good("configure", "load", "update", "-", "--wait", text="".join(
+            f"primitive on-{node} ocf:lab:Dummy op monitor interval=2s meta resource-stickiness=100\n"
+            f"location at-{node} on-{node} 1: {node}\n" for node in self.lab.nodes + self.lab.remotes))
+
+    def wait_for_release(self, node, suffix):
+        """Until the daemons of the node run the programs with this suffix, and all nodes are armed."""
+        def runs(path):
+            wanted = f"{self.lab.root(node)}{path}{suffix}"
+            with contextlib.suppress(OSError):
+                return any(filecmp.cmp(f"/proc/{pid}/exe", wanted, shallow=False)
+                           for pid in self.lab.processes(node, rf"^\S*{os.path.basename(path)}\b"))
+            return False
+        for name in ["muster-remoted"] if node in self.lab.remotes else ["musterd", "muster-guard"]:
+            self.lab.wait(lambda name=name: runs(f"/usr/sbin/{name}"), f"{node} runs {name}{suffix}")
+        self.lab.wait_armed()
+        self.lab.wait(lambda: [name for name, one in self.lab.nodes_told("node1").items() if one.get("armed")]
+                      == self.lab.remotes, "the remote nodes are armed")
+
+    def upgrade(self, node):
+        for path in PROGRAMS:
+            self.lab.shell(node, f"rm {path} && cp {path}.new {path}")
+        if node in self.lab.remotes:
+            for pid in self.lab.processes(node, r"^\S*muster-remoted\b"):
+                os.kill(pid, signal.SIGKILL)
+        else:
+            self.lab.ask("restart-guard", node)
+            self.restart(node)
+        self.wait_for_release(node, ".new")
+        self.lab.wait_remotes()
+        seen = len(self.lines("calls"))
+        self.lab.wait(lambda: f"{node} on-{node} monitor 2000" in self.lines("calls")[seen:],
+                      f"{node} monitors its service again")
+        self.settle()
+
+    def progress(self):
+        record = json.loads(self.good("cluster", "update", "--status", "--format", "json"))
+        return record["state"], sorted(node["phase"] for node in record["nodes"])
+
+    def test_no_service_is_touched_and_the_update_resumes(self):
+        nodes = ["remote1", *self.lab.nodes, "remote2"]  # Each release connects to the other one.
+        paused = ("paused", ["done"] + ["pending"] * 4)
+        for node in nodes:
+            self.wait_for_release(node, "")
+        self.good("cluster", "update", "--detach", "--", "sh", "-c",
+                  'uname -n >>"$0/runs"; until [ -e "$0/go" ]; do sleep 0.2; done', self.folder)
+        self.lab.wait(lambda: self.lines("runs"), "the command runs")
+        self.good("cluster", "update", "--pause")
+        self.lab.run("node1", "touch", f"{self.folder}/go")
+        self.lab.wait(lambda: self.progress() == paused, "the first node is done")
+        self.settle()
+        seen = len(self.lines("calls"))
+        for node in nodes:
+            self.upgrade(node)
+            self.assertEqual(self.progress(), paused)
+        self.assertEqual([call for call in self.lines("calls")[seen:] if call.split()[2] not in HARMLESS], [])
+        self.good("cluster", "update", "--resume")
+        self.assertCountEqual(self.lines("runs"), nodes)
+        for node in nodes:
+            self.assertEqual(self.resource(f"on-{node}")["nodes"], [node])
+        self.assertEqual((self.lab.resets(), self.status()["fencing"]), ([], []))
 
 
 if __name__ == "__main__":
