@@ -24,6 +24,10 @@ With --nodes 2 Corosync runs with two_node, or with --quorum-device beside a
 corosync-qnetd, which then has faults too. With --watchdog the cluster has no fence device
 and fences by lease; two nodes then get a witness.
 
+--combined adds two remote nodes with faults of their own to --watchdog, and lets the faults
+meet jobs, updates and balance=auto; see workload.py. Then "active" and "lost" also cover
+tasks and the commands of updates.
+
 One line sums up; the exit status is 0 only when all holds. A fault can be played by
 itself:
 
@@ -42,9 +46,11 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import faults  # noqa: E402
 import lease_faults  # noqa: E402
-from cluster import GROUP, SINGLES, Cluster, LabError, configuration, kernel  # noqa: E402
+from cluster import (  # noqa: E402
+    GROUP, SINGLES, Cluster, LabError, combined_configuration, configuration, kernel)
 from oracle import Oracle  # noqa: E402
 from sampler import Sampler  # noqa: E402
+from workload import Workload  # noqa: E402
 from writer import Writer  # noqa: E402
 
 # cts/tidy/chaos_messages.py checks that the product still has these messages.
@@ -53,6 +59,8 @@ BAD_MESSAGES = ("assertion failed", "state differs from the coordinator's",
 COLD_START_MESSAGES = ("starting the cluster from its stored state",)
 BAD_LINES = BAD_MESSAGES + ("AddressSanitizer", "runtime error")
 ALONE = {"nodelist", "blackout", "half-stored", "halt-all", "isolate-empty"}
+# Each relies on nodes that neither reboot nor get work.
+NO_UPDATE = ALONE - {"blackout"}
 ALL_AT_ONCE = {"blackout", "kill-all-daemons", "half-stored", "halt-all"}
 # One of two nodes is alive and out of touch: either node can win the fencing or the
 # vote of the quorum device.
@@ -77,7 +85,10 @@ class Chaos:
         self.seen_log = 0
         self.read_logs: dict[str, int] = {}
         self.daemons: dict[int, tuple[int, int]] = {}  # {pid: first (kB, descriptors)}
-        self.cluster = Cluster(options.nodes, options.quorum_device, options.watchdog)
+        self.cluster = Cluster(options.nodes, options.quorum_device, options.watchdog,
+                               2 if options.combined else 0)
+        self.workload = Workload(self.cluster, self.find)
+        self.is_settled = True
         self.oracle = Oracle(self.cluster)
         self.sampler = Sampler(self.cluster, options.seed)
         self.writers = [Writer(self.cluster, letter, options.seed) for letter in "ab"]
@@ -100,24 +111,32 @@ class Chaos:
                 "node1", "configure", "load", "update", "-",
                 text=configuration(cluster.nodes, not cluster.has_watchdog)).returncode == 0,
                 "the configuration is taken")
+            if self.options.combined:
+                self.workload.run("configure", "load", "update", "-", text=combined_configuration(cluster))
             for writer in self.writers:
                 writer.start()
             self.sampler.start()
             self.settle("the first start")
             self.check_daemons()
-            while not self.findings and self.count < (len(script) or self.options.rounds):
+            while self.may_continue() and self.count < (len(script) or self.options.rounds):
                 self.count += 1
                 rng = random.Random(f"{self.options.seed}/{self.count}")
                 try:
                     self.play(*(script[self.count - 1] if script else self.draw(rng)), rng)
                 except LabError as error:
                     self.find("trouble", str(error))
+                    self.is_settled = False
+            if self.options.combined and not script and not self.findings:
+                self.workload.check_coverage()
             for writer in self.writers:
                 writer.end()
             for wrong in self.sampler.check():
                 self.find("recording", wrong)
             if self.findings:
                 self.explain()
+
+    def may_continue(self) -> bool:
+        return self.is_settled if self.options.keep_going else not self.findings
 
     def explain(self) -> None:
         """What helps to understand a finding."""
@@ -135,12 +154,15 @@ class Chaos:
             if not self.deck:
                 self.deck = lease_faults.names(self.cluster.has_witness) \
                     if self.options.watchdog else faults.names(bool(self.options.quorum_device))
+                self.deck += lease_faults.REMOTE if self.options.combined else []
                 rng.shuffle(self.deck)
             kinds.append(self.deck.pop())
         if ALONE & set(kinds):
             self.deck += kinds[1:]
             kinds = kinds[:1]
         nodes = rng.sample(self.cluster.nodes, len(kinds))
+        remotes = rng.sample(self.cluster.remotes, len(self.cluster.remotes))
+        nodes = [remotes.pop() if kind in lease_faults.REMOTE else node for kind, node in zip(kinds, nodes)]
         return list(zip(kinds, nodes)), rng.choice((0.5, 1, 2, 4, 7, 12))
 
     def play(self, broken: list[tuple[str, str]], hold_s: float, rng: random.Random) -> None:
@@ -148,10 +170,12 @@ class Chaos:
         self.tell(f"round {self.count}: {tale} for {hold_s:g}")
         kinds = [kind for kind, _ in broken]
         before = self.cluster.active()
+        self.oracle.begin_round()
+        if self.options.combined:
+            self.tell("  " + self.workload.start(self.count, rng, not NO_UPDATE & set(kinds)))
         for writer in self.writers:
             writer.resume()
         time.sleep(rng.uniform(0.2, 1.2))
-        self.oracle.begin_round()
         box = self.make_faults(rng)
         touched: set[str] = set()
         heals = []
@@ -160,6 +184,7 @@ class Chaos:
             touched |= nodes
             if heal:
                 heals.append(heal)
+        self.oracle.orderly |= self.workload.rebooted - touched - {node for _, node in broken}
         time.sleep(hold_s)
         rng.shuffle(heals)
         for heal in heals:
@@ -170,12 +195,13 @@ class Chaos:
         is_settled = self.settle(tale)
         has_reset_all = self.check_resets()
         if is_settled:
-            if self.may_stop_all(kinds, touched):
-                touched = set(self.cluster.nodes)
-            self.check_needless(before, touched)
+            if self.may_stop_all(kinds, (touched | self.workload.rebooted) & set(self.cluster.nodes)):
+                touched = set(self.cluster.nodes + self.cluster.remotes)
+            self.check_needless(before, touched | self.workload.updated)
             self.check_configuration()
             self.check_status()
         self.check_agents()
+        self.workload.check_starts()
         self.check_daemons(has_reset_all or self.may_end_all_daemons(kinds))
         # Failures that faults have left are forgotten, as people would.
         self.cluster.try_muster("node1", "resource", "cleanup")
@@ -195,6 +221,8 @@ class Chaos:
 
     def may_end_all_daemons(self, kinds: list[str]) -> bool:
         """The faults can leave no daemon with the state of the running cluster."""
+        if len(kinds) + bool(self.workload.rebooted & set(self.cluster.nodes)) >= len(self.cluster.nodes):
+            return True
         return bool(ALL_AT_ONCE & set(kinds)) or (len(self.cluster.nodes) == 2 and (
             len(kinds) > 1 or bool(CONTESTED & set(kinds))))
 
@@ -205,24 +233,28 @@ class Chaos:
         names = self.cluster.nodes
         if self.cluster.in_standby:
             return f"{sorted(self.cluster.in_standby)} cannot be put online"
-        for name in names:
+        for name in names + self.cluster.remotes:
             if not self.cluster.is_up(name):
                 return f"{name} is off"
+        for name in names:
             status = self.cluster.told(name)
             if not status.get("cluster"):
                 return f"the daemon of {name} does not answer"
             if not status["cluster"]["quorate"]:
                 return f"{name} has no quorum"
             online = [node["name"] for node in status["nodes"] if node["online"]]
-            if sorted(online) != names:
+            if sorted(online) != names + self.cluster.remotes:
                 return f"{name} sees online only {online}"
+            if unfinished := self.workload.finish():
+                return unfinished
             if not status["cluster"]["idle"]:
                 return f"{name} says that there is work left"
             if self.options.quorum_device and not self.cluster.has_device_vote(name):
                 return f"{name} lacks the vote of the quorum device"
-        if self.options.watchdog and set(
-                (leases := self.cluster.lease_states(names[0])).values()) != {"armed"}:
-            return f"not all nodes are armed: {leases}"
+            if self.options.watchdog and (unarmed := [
+                    node["name"] for node in status["nodes"]
+                    if not node.get("armed") and (node.get("lease") or {}).get("state") != "armed"]):
+                return f"{name} says that {unarmed} are not armed"
         active = self.cluster.active()
         wanted = self.cluster.wanted()
         for lock, node in wanted.items():
@@ -250,18 +282,21 @@ class Chaos:
             count += 1
             if count % 8 == 0:
                 self.revive(time.monotonic() - begun)
-            time.sleep(0.4)
+            time.sleep(0.8 if self.options.combined else 0.4)
+        self.is_settled = False
         self.find("settle", f"not at rest {self.options.bound:g} s after {after}: {why}")
         return False
 
     def revive(self, since_s: float) -> None:
         """What no cluster can do: switch on what is off, and start a node again that
         has no Corosync and that nobody had a reason to fence."""
-        for name in self.cluster.nodes:
+        for name in self.cluster.nodes + self.cluster.remotes:
             node = self.cluster.node(name)
             if not node["pid"]:
                 if not node["mains"] or since_s > 15:
                     self.cluster.boot(name)
+            elif name in self.cluster.remotes:
+                continue
             elif node["ready"] and since_s > 25 and not self.cluster.pids(name, "corosync"):
                 self.tell(f"  {name} has no Corosync: booted by hand")
                 self.cluster.cut(name)
@@ -280,7 +315,7 @@ class Chaos:
             else:
                 self.find("reset", text)
         return len({event["node"] for event in self.cluster.events("off", self.oracle.begun)}
-                   ) * 2 > len(self.cluster.nodes) and bool(verdicts)
+                   & set(self.cluster.nodes)) * 2 > len(self.cluster.nodes) and bool(verdicts)
 
     def check_needless(self, before: dict[str, tuple[str, int]], touched: set[str]) -> None:
         after = self.cluster.active()
@@ -329,7 +364,7 @@ class Chaos:
 
     def check_daemons(self, may_forget: bool = True) -> None:
         """'may_forget': all daemons were gone at one moment."""
-        for name in self.cluster.nodes:
+        for name in self.cluster.nodes + self.cluster.remotes:
             for line in self.cluster.log(name, "muster-guard.log").splitlines():
                 if any(text in line for text in BAD_LINES):
                     self.find("daemon", f"{name}: {line}")
@@ -371,13 +406,19 @@ def main() -> int:
     parser.add_argument("--quorum-device", nargs="?", const="ffsplit",
                         choices=("ffsplit", "lms"), help="add corosync-qnetd (ffsplit)")
     parser.add_argument("--watchdog", action="store_true", help="fence by lease")
+    parser.add_argument("--combined", action="store_true",
+                        help="--watchdog with remote nodes, jobs, updates and balance=auto")
+    parser.add_argument("--keep-going", action="store_true",
+                        help="continue after a finding, if the cluster has settled")
     parser.add_argument("--script", default="", help="play just this")
     parser.add_argument("--bound", type=float, default=180,
                         help="seconds until the cluster must be at rest")
     parser.add_argument("--list", action="store_true", help="name the faults")
     options = parser.parse_args()
+    options.watchdog |= options.combined
     if options.list:
-        print("\n".join(lease_faults.names(True) if options.watchdog else faults.all_names()))
+        print("\n".join(lease_faults.names(True) + lease_faults.REMOTE * options.combined
+                        if options.watchdog else faults.all_names()))
         return 0
     if options.watchdog and options.quorum_device:
         parser.error("--watchdog cannot be combined with --quorum-device")
@@ -390,6 +431,7 @@ def main() -> int:
     rests_s = sorted(chaos.recoveries_s) or [0]
     print(f"seed {options.seed}: {chaos.count} rounds,"
           f" {sum(writer.counts['done'] for writer in chaos.writers)} changes acknowledged;"
+          + (f" {chaos.workload.describe()};" if options.combined else "")
           + (f" {chaos.oracle.judged_count} resets;" if options.watchdog else "") +
           " {digests} digests replayed, {equal} past statuses equal, {unrecorded} not recorded;"
           .format(**chaos.sampler.counts) +

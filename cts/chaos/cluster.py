@@ -8,6 +8,7 @@ Lock): the kernel knows at any moment who is active, and a second start fails at
 import contextlib
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -17,6 +18,7 @@ from typing import Any
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, f"{HERE}/../lab")
 from lab import Lab, LabError, arming, kernel  # noqa: E402, F401
+from overload import WORKER  # noqa: E402
 
 SINGLES = [f"s{number:02}" for number in range(1, 15)]
 SLOW = {"s03": "0.7", "s04": "2", "s05": "4"}
@@ -54,11 +56,22 @@ def configuration(nodes: list[str], has_device: bool = True) -> str:
     return "\n".join(lines) + "\n"
 
 
+def combined_configuration(cluster: "Cluster") -> str:
+    """What --combined adds. No service is slow, because each update moves many of them twice."""
+    lines = [f"primitive {name} {AGENT} {OPS}" for name in SLOW]
+    for remote, service in zip(cluster.remotes, reversed(SINGLES)):
+        lines += [f"primitive {remote} ocf:pacemaker:remote params server={cluster.address(remote)}",
+                  f"location {service}-home {service} 200: {remote}"]
+    lines += ["location p-members p-clone resource-discovery=never rule -inf: #kind ne cluster",
+              "property balance=auto balance-hold=3s balance-threshold=20%"]
+    return "\n".join(lines) + "\n"
+
+
 class Cluster(Lab):
     """A lab whose nodes share a folder, and whose daemons have small disks."""
 
     def __init__(self, count: int, quorum_device: str | None = None,
-                 has_watchdog: bool = False) -> None:
+                 has_watchdog: bool = False, remotes_count: int = 0) -> None:
         self.has_watchdog = has_watchdog
         self.has_witness = has_watchdog and count == 2
         self.quorum_device = quorum_device
@@ -67,25 +80,30 @@ class Cluster(Lab):
         device = [f"--quorum-device={quorum_device}"] if quorum_device else []
         if has_watchdog:
             device += ["--witness" if self.has_witness else "--watchdog", "--no-arm"]
-        super().__init__(count, "--share", self.folder, *device)
+        if remotes_count:  # A busy service overloads only a remote node.
+            device += ["--no-connect", "--cpus", ",".join(["2"] * count + ["0.4"] * remotes_count)]
+        super().__init__(count, "--share", self.folder, *device, remote=remotes_count or None)
 
     def __enter__(self) -> "Cluster":
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "chaos", self.folder],
                        check=True)
-        for name in ("locks", "hang", "state"):
+        for name in ("locks", "hang", "state", "tasks"):
             os.makedirs(f"{self.folder}/{name}")
         for name in self.nodes:
             os.makedirs(self.state(name))
             subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m,mode=750",
                             f"chaos-{name}", self.state(name)], check=True)
+        shutil.copy(f"{HERE}/Task", self.folder)
+        kernel.write_text(f"{self.folder}/work.py", WORKER)
         super().__enter__()
         with open(f"{HERE}/Lock", encoding="ascii") as file:
             agent = file.read().replace("@SHARE@", self.folder)
         folder = "/usr/lib/ocf/resource.d/chaos"
-        for name in self.nodes:
+        for name in self.nodes + self.remotes:
             self.run(name, "mkdir", "-p", folder, "/etc/muster")
             self.write(name, f"{folder}/Lock", agent)
             self.run(name, "chmod", "755", f"{folder}/Lock")
+        for name in self.nodes:
             self.write(name, "/etc/muster/muster.conf", f"state_folder = {self.state(name)}\n")
             self.stop_daemon(name)
         for name in self.nodes:
@@ -133,6 +151,8 @@ class Cluster(Lab):
                             timeout_s=timeout_s)
         except subprocess.TimeoutExpired:
             return subprocess.CompletedProcess(words, 254, "", "time is up")
+        except LabError as error:  # It has lost power just now.
+            return subprocess.CompletedProcess(words, 254, "", str(error))
 
     def boot(self, name: str) -> None:
         """Until it is up; others may be fencing it just then."""
@@ -189,7 +209,7 @@ class Cluster(Lab):
             status = entry.stat()
             names[f"{os.major(status.st_dev):02x}:{os.minor(status.st_dev):02x}"
                   f":{status.st_ino}"] = entry.name
-        spaces = {self.node(name)["pid_namespace"]: name for name in self.nodes}
+        spaces = {self.node(name)["pid_namespace"]: name for name in self.nodes + self.remotes}
         found = {}
         for line in kernel.read_text("/proc/locks").splitlines():
             words = line.split()
@@ -203,4 +223,5 @@ class Cluster(Lab):
         """What must be active: {lock: its node, or None for any}."""
         wanted: dict[str, str | None] = dict.fromkeys(SINGLES + GROUP + ["p.promoted"])
         wanted.update({f"{name}@{node}": node for name in "cp" for node in self.nodes})
+        wanted.update({f"c@{node}": node for node in self.remotes})
         return wanted

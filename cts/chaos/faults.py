@@ -62,6 +62,11 @@ class Faults:
             self.cluster.wait(lambda: not self.cluster.is_up(node)
                               or self.cluster.node(node)["pid"] != pid, str(error), 10)
 
+    def request(self, op: str, node: str) -> None:
+        """Another fault, or an update, might have switched the node off."""
+        with contextlib.suppress(LabError):
+            self.cluster.ask(op, node)
+
     # -- power
 
     def fault_cut(self, node: str) -> Mendable:
@@ -154,7 +159,7 @@ class Faults:
         def see(name: str) -> bool:
             status = self.cluster.told(name)
             return sorted(node["name"] for node in status.get("nodes", [])
-                          if node["online"]) == sorted(members)
+                          if node["online"] and node["kind"] == "member") == sorted(members)
         self.cluster.wait(lambda: all(see(name) for name in by),
                       f"{by} see {members} online")
 
@@ -197,8 +202,8 @@ class Faults:
         return {node}, None
 
     def fault_stop_daemon(self, node: str) -> Broken:
-        self.cluster.stop_daemon(node)
-        return {node}, lambda: self.cluster.start_daemon(node)
+        self.request("stop-daemon", node)
+        return {node}, lambda: self.request("start-daemon", node)
 
     def freeze(self, node: str, process: str | None) -> Mendable:
         """As 'muster-lab freeze', which fails when a process ends meanwhile."""

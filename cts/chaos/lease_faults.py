@@ -4,13 +4,11 @@
 A paused virtual machine is not among them, because no lease covers it.
 """
 
-import contextlib
 import re
 import threading
 import time
 
 import faults
-from cluster import LabError
 from faults import Broken, Mendable
 from oracle import WITNESS, Oracle
 
@@ -18,6 +16,9 @@ from oracle import WITNESS, Oracle
 UNCLEAN = {"freeze-daemon", "stop-hangs", "disk-read-only"}
 # Each ends with a clean leave, after which no fencing is due.
 ORDERLY = {"halt", "restart-corosync"}
+# With the prefix "remote-", each strikes a remote node.
+REMOTE = [f"remote-{name}" for name in ("blink", "crash-services", "cut", "freeze-daemon", "halt",
+                                        "isolate", "kill-daemon", "stop-daemon")]
 
 
 def names(has_witness: bool) -> list[str]:
@@ -34,6 +35,13 @@ class LeaseFaults(faults.Faults):
     oracle: Oracle
 
     def begin(self, kind: str, node: str) -> Broken:
+        if kind == "remote-kill-daemon":
+            self.cluster.kill(node, "muster-remoted")
+            return set(), None
+        if kind == "remote-freeze-daemon":
+            return self.with_gap(super().freeze(node, "muster-remoted"), node)
+        if kind in REMOTE:
+            return super().begin(kind.removeprefix("remote-"), node)
         if kind in UNCLEAN:
             self.oracle.failed[node] = kind
         if kind in ORDERLY:
@@ -61,11 +69,6 @@ class LeaseFaults(faults.Faults):
         addresses = re.findall(r"\d+\.\d+\.\d+\.\d+", rule)
         return self.with_gap(broken, node, {name for name in self.cluster.nodes
                                             if self.cluster.address(name) in addresses})
-
-    def request(self, op: str, node: str) -> None:
-        """Another fault might have switched the node off."""
-        with contextlib.suppress(LabError):
-            self.cluster.ask(op, node)
 
     # -- the guard
 

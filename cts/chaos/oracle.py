@@ -8,6 +8,12 @@ reset of a node is required only by one of these rules:
   lost      in this boot it dropped out of a Corosync membership that had quorum without it
   failed    a fault made it unclean in another way, such as a stop that hangs
 
+A remote node has these rules instead:
+
+  stalled   its daemon was frozen for the whole outage before the reset
+  lost      in this boot it was unreachable for so long that the cluster had to fence it
+  lease     during its whole lease, no majority of members ran for long enough to renew it
+
 No rule applies to a node that is protected: it is empty, or all nodes shut down in order.
 """
 
@@ -28,6 +34,11 @@ STARTING_S = 1.5
 PERIOD_S = 0.4
 STEP_S = 0.05
 WITNESS = "witness"
+REMOTE_LEASE_S = 30 + OUTAGE_S
+# Two silences of 3 s, of which the first starts with the last heartbeat.
+REMOTE_SILENCE_S = 5.0
+# For members that have booted to form a cluster, probe, and connect.
+REMOTE_CONNECT_S = 20.0
 
 
 @dataclasses.dataclass
@@ -88,6 +99,8 @@ class Oracle:
 
     def find_rule(self, node: str, at: float) -> str | None:
         gaps = self.list_gaps()
+        if node in self.cluster.remotes:
+            return self.find_remote_rule(gaps, node, at)
         steps = round((OUTAGE_S - 2 * SLACK_S) / STEP_S)
         if not any(self.has_majority(gaps, node, at - SLACK_S - step * STEP_S)
                    for step in range(steps + 1)):
@@ -95,6 +108,27 @@ class Oracle:
         if node not in self.orderly and self.was_lost(node, at):
             return "lost"
         return f"failed ({self.failed[node]})" if node in self.failed else None
+
+    def find_remote_rule(self, gaps: list[Gap], node: str, at: float) -> str | None:
+        if any(gap.node == node and gap.start < at - OUTAGE_S + 1 and gap.end > at - SLACK_S
+               for gap in self.gaps):
+            return "stalled"
+        booted = self.find_boot(node, at)
+        if any(gap.node == node and min(gap.end, at) - max(gap.start, booted) >= REMOTE_SILENCE_S
+               for gap in gaps):
+            return "lost"
+        working_s = 0.0
+        for step in range(round(REMOTE_LEASE_S / STEP_S)):
+            has_majority = any(self.has_majority(gaps, member, at - step * STEP_S)
+                               for member in self.cluster.nodes)
+            working_s = working_s + STEP_S if has_majority else 0
+            if working_s > REMOTE_CONNECT_S:
+                return None
+        return "lease" if working_s < REMOTE_SILENCE_S else None
+
+    def find_boot(self, node: str, at: float) -> float:
+        return float(max(event["monotonic"] for event in self.cluster.events("boot")
+                         if event["node"] == node and event["monotonic"] < at))
 
     def has_majority(self, gaps: list[Gap], node: str, at: float) -> bool:
         reached = sum(weight for voter, weight in self.weights.items()
@@ -128,8 +162,7 @@ class Oracle:
         return gaps
 
     def was_lost(self, node: str, at: float) -> bool:
-        booted = max(event["monotonic"] for event in self.cluster.events("boot")
-                     if event["node"] == node and event["monotonic"] < at)
+        booted = self.find_boot(node, at)
         count = len(self.cluster.nodes)
         for observer in set(self.cluster.nodes) - {node}:
             was_member = False

@@ -48,7 +48,8 @@ class Writer(threading.Thread):
                 self.change()
             except (LabError, subprocess.SubprocessError, OSError) as error:
                 self.log.append(f"trouble: {error}")
-            time.sleep(0.2)
+            # An update needs moments in which the cluster is idle.
+            time.sleep(1.5 if self.cluster.remotes else 0.2)
         self.rests.set()
 
     def rest(self) -> None:

@@ -103,6 +103,8 @@ KINDS = [
     Kind("watchdog", "random faults on a self-fencing cluster", 150, ["installation"],
          IN_LAB + "chaos/chaos.py --watchdog {case} --rounds 6 --seed {seeds}", ANY,
          cases=lambda: ["--nodes 2", "--nodes 3"], programs=LAB, needs_root=True),
+    Kind("combined", "random faults with remote nodes, jobs, updates and balancing", 270, ["installation"],
+         IN_LAB + "chaos/chaos.py --combined --rounds 6 --seed {seeds}", ANY, programs=LAB, needs_root=True),
     Kind("fuzz", "libFuzzer on the parsers, protocols and scheduler", 20,
          ["source", "fuzzers", "cts/sched/run_sched", "corpora"],
          FUZZER + " -seed={seeds} -max_total_time=20 -max_len=65536 -dict={source}/cts/fuzz/sched.dict"
