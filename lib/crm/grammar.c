@@ -3,58 +3,49 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
+
+static const struct {
+    int (*parse)(struct mu_grammar *grammar, struct mu_doc_element *element);
+    const char *id_of; /* If an id precedes what 'parse' reads: the noun for its errors. */
+} statements[] = {
+    [MU_KIND_NODE] = {mu_grammar_node, NULL},
+    [MU_KIND_TEMPLATE] = {mu_grammar_primitive, "primitive"},
+    [MU_KIND_PRIMITIVE] = {mu_grammar_primitive, "primitive"},
+    [MU_KIND_BUNDLE] = {mu_grammar_bundle, "bundle"},
+    [MU_KIND_GROUP] = {mu_grammar_group, "group"},
+    [MU_KIND_MASTER] = {mu_grammar_clone, "clone"},
+    [MU_KIND_CLONE] = {mu_grammar_clone, "clone"},
+    [MU_KIND_TAG] = {mu_grammar_tag, NULL},
+    [MU_KIND_LOCATION] = {mu_grammar_location, "location"},
+    [MU_KIND_COLOCATION] = {mu_grammar_colocation, "colocation"},
+    [MU_KIND_ORDER] = {mu_grammar_order, "order"},
+    [MU_KIND_TICKET] = {mu_grammar_ticket, "rsc_ticket"},
+    [MU_KIND_FENCING] = {mu_grammar_fencing, NULL},
+    [MU_KIND_PROPERTY] = {mu_grammar_property, NULL},
+    [MU_KIND_RSC_DEFAULTS] = {mu_grammar_property, NULL},
+    [MU_KIND_OP_DEFAULTS] = {mu_grammar_property, NULL},
+    [MU_KIND_ROLE] = {mu_grammar_acl_role, "role"},
+    [MU_KIND_TARGET] = {mu_grammar_acl_target, NULL},
+    [MU_KIND_ACL_GROUP] = {mu_grammar_acl_target, NULL},
+    [MU_KIND_ALERT] = {mu_grammar_alert, "alert"},
+};
 
 static int
 statement_parse(struct mu_grammar *grammar, enum mu_kind kind,
                 struct mu_doc_element *element)
 {
-    switch (kind) {
-    case MU_KIND_NODE:
-        return mu_grammar_node(grammar, element);
-    case MU_KIND_TEMPLATE:
-    case MU_KIND_PRIMITIVE:
-        return mu_grammar_primitive(grammar, element);
-    case MU_KIND_BUNDLE:
-        return mu_grammar_bundle(grammar, element);
-    case MU_KIND_GROUP:
-        return mu_grammar_group(grammar, element);
-    case MU_KIND_MASTER:
-    case MU_KIND_CLONE:
-        return mu_grammar_clone(grammar, element);
-    case MU_KIND_TAG:
-        return mu_grammar_tag(grammar, element);
-    case MU_KIND_LOCATION:
-        return mu_grammar_location(grammar, element);
-    case MU_KIND_COLOCATION:
-        return mu_grammar_colocation(grammar, element);
-    case MU_KIND_ORDER:
-        return mu_grammar_order(grammar, element);
-    case MU_KIND_TICKET:
-        return mu_grammar_ticket(grammar, element);
-    case MU_KIND_FENCING:
-        return mu_grammar_fencing(grammar, element);
-    case MU_KIND_PROPERTY:
-    case MU_KIND_RSC_DEFAULTS:
-    case MU_KIND_OP_DEFAULTS:
-        return mu_grammar_property(grammar, element);
-    case MU_KIND_ROLE:
-        return mu_grammar_acl_role(grammar, element);
-    case MU_KIND_TARGET:
-    case MU_KIND_ACL_GROUP:
-        return mu_grammar_acl_target(grammar, element);
-    case MU_KIND_USER:
+    int r;
+
+    if (kind == MU_KIND_USER) {
         return mu_report_error(
-            grammar->report, MU_CODE_VALUE,
-            &grammar->statement->words[0],
-            "\"user\" was removed in schema 2.0; use \"acl_target\" and "
-            "\"role\"");
-    case MU_KIND_ALERT:
-        return mu_grammar_alert(grammar, element);
-    case MU_KIND_NONE:
-        break;
+            grammar->report, MU_CODE_VALUE, &grammar->statement->words[0],
+            "\"user\" was removed in schema 2.0; use \"acl_target\" and \"role\"");
     }
-    mu_unreachable();
+    mu_assert(kind < MU_COUNT(statements) && statements[kind].parse);
+    r = statements[kind].id_of ? mu_grammar_take_id(grammar, statements[kind].id_of, element) : 0;
+    return r < 0 ? r : statements[kind].parse(grammar, element);
 }
 
 /* What follows a complete constraint is mostly a misspelt option. */

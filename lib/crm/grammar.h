@@ -79,10 +79,16 @@ MU_PRINTF(3, 4)
 int mu_grammar_fail(struct mu_grammar *grammar, const struct mu_word *word,
                     const char *format, ...);
 
-/* Takes the id of a new object; 'what' names it in errors. */
+/* Takes the id of the new object 'element'; 'what' names it in errors. */
 MU_NODISCARD int mu_grammar_take_id(struct mu_grammar *grammar,
                                     const char *what,
-                                    const struct mu_word **ret_word);
+                                    struct mu_doc_element *element);
+
+/* Validate 'text', a part of 'word', and make it the id or the role of 'element'. */
+MU_NODISCARD int mu_grammar_set_id(struct mu_grammar *grammar, struct mu_doc_element *element,
+                                   const char *text, const struct mu_word *word);
+MU_NODISCARD int mu_grammar_set_role(struct mu_grammar *grammar, struct mu_doc_element *element,
+                                     const char *text, const struct mu_word *word);
 
 /* Returns what follows "NAME=" when 'word' is that in any case, else null. */
 const char *mu_grammar_option(const struct mu_word *word, const char *name);

@@ -64,15 +64,9 @@ level_add(struct mu_grammar *grammar, struct mu_doc_element *topology,
     unsigned index = 1;
 
     MU_DOC_FOREACH (other, topology) {
-        const char *value;
-        const char *name;
-
-        value = mu_doc_get(other,
-                           target->name ? "target-value" : target->attribute);
-        name = mu_doc_get(other, "target-attribute");
-        index += value && strcmp(value, target->value) == 0 &&
-                 !name == !target->name &&
-                 (!name || strcmp(name, target->name) == 0);
+        index +=
+            mu_doc_has(other, target->name ? "target-value" : target->attribute, target->value) &&
+            mu_text_equal_or_null(mu_doc_get(other, "target-attribute"), target->name);
     }
     level = mu_doc_add(topology, "fencing-level");
     if (target->name) {
@@ -260,26 +254,22 @@ permissions_parse(struct mu_grammar *grammar, struct mu_doc_element *role,
     const struct mu_word *word = mu_grammar_peek(grammar);
     const char *id = mu_grammar_option(word, "$id");
     bool is_first = true;
+    int r;
 
     if (id) {
         grammar->position++;
     } else {
         id = mu_grammar_label(grammar);
     }
-    if (id) {
-        if (!mu_text_is_id(id)) {
-            return mu_report_error(grammar->report, MU_CODE_NAME, word,
-                                   "invalid id \"%.80s\"", id);
-        }
-        mu_grammar_say(grammar, permission, "id", id, word);
+    if (id && (r = mu_grammar_set_id(grammar, permission, id, word)) < 0) {
+        return r;
     }
     mu_doc_set(permission, "kind", kind);
     mu_grammar_description(grammar, permission);
     while (is_first ||
            (!mu_grammar_is_end(grammar) &&
             !mu_grammar_match(mu_grammar_peek(grammar)->text, kinds))) {
-        int r = permission_spec_parse(grammar, role, &permission);
-
+        r = permission_spec_parse(grammar, role, &permission);
         if (r < 0) {
             return r;
         }
@@ -300,13 +290,8 @@ permissions_parse(struct mu_grammar *grammar, struct mu_doc_element *role,
 int
 mu_grammar_acl_role(struct mu_grammar *grammar, struct mu_doc_element *role)
 {
-    const struct mu_word *word;
-    int r = mu_grammar_take_id(grammar, "role", &word);
+    int r;
 
-    if (r < 0) {
-        return r;
-    }
-    mu_grammar_say(grammar, role, "id", word->text, word);
     mu_grammar_description(grammar, role);
     do {
         const char *kind =
@@ -449,12 +434,8 @@ int
 mu_grammar_alert(struct mu_grammar *grammar, struct mu_doc_element *alert)
 {
     const struct mu_word *word;
-    int r = mu_grammar_take_id(grammar, "alert", &word);
+    int r;
 
-    if (r < 0) {
-        return r;
-    }
-    mu_grammar_say(grammar, alert, "id", word->text, word);
     word = mu_grammar_take(grammar);
     if (!word || !*word->text) {
         grammar->position -= word != NULL;

@@ -22,20 +22,6 @@ struct references {
     const char *closing; /* The bracket that ends all of it, or null. */
 };
 
-static int
-head_parse(struct mu_grammar *grammar, struct mu_doc_element *element,
-           const char *what)
-{
-    const struct mu_word *word;
-    int r = mu_grammar_take_id(grammar, what, &word);
-
-    if (r < 0) {
-        return r;
-    }
-    mu_grammar_say(grammar, element, "id", word->text, word);
-    return 0;
-}
-
 static bool
 is_bracket(const struct mu_word *word, const char *brackets)
 {
@@ -335,16 +321,11 @@ location_options_parse(struct mu_grammar *grammar,
         role = mu_grammar_option(&bare, "role");
         discovery = mu_grammar_option(&bare, "resource-discovery");
         if (role) {
-            const char *canonical = mu_grammar_role(grammar, role);
+            int r = mu_grammar_set_role(grammar, location, role, word);
 
-            if (!canonical) {
-                return mu_grammar_fail(grammar, word,
-                                       "invalid role \"%.80s\": expected "
-                                       "Started, Stopped, Promoted or "
-                                       "Unpromoted",
-                                       role);
+            if (r < 0) {
+                return r;
             }
-            mu_grammar_say(grammar, location, "role", canonical, word);
         } else if (discovery) {
             if (!mu_grammar_match(discovery, discoveries)) {
                 return mu_grammar_fail(grammar, word,
@@ -361,28 +342,36 @@ location_options_parse(struct mu_grammar *grammar,
     }
 }
 
+static int
+score_parse(struct mu_grammar *grammar, struct mu_doc_element *constraint, const char *expected)
+{
+    const struct mu_word *word = mu_grammar_peek(grammar);
+    const char *text = mu_grammar_label(grammar);
+    const char *score = text ? mu_grammar_score(grammar, text) : NULL;
+
+    if (!text) {
+        return mu_grammar_expected(grammar, expected, NULL);
+    }
+    if (!score) {
+        return mu_report_error(grammar->report, MU_CODE_VALUE, word,
+                               "invalid score \"%.80s\": expected an integer, inf or -inf", text);
+    }
+    mu_grammar_say(grammar, constraint, "score", score, word);
+    return 0;
+}
+
 /* SCORE: NODE [role=ROLE]. */
 static int
 location_score_parse(struct mu_grammar *grammar,
                      struct mu_doc_element *location)
 {
-    const struct mu_word *word = mu_grammar_peek(grammar);
-    const char *text = mu_grammar_label(grammar);
-    const char *score;
+    const struct mu_word *word;
+    int r =
+        score_parse(grammar, location, "SCORE: NODE (such as 100: alpha or -inf: alpha) or rule");
 
-    if (!text) {
-        return mu_grammar_expected(
-            grammar, "SCORE: NODE (such as 100: alpha or -inf: alpha) or rule",
-            NULL);
+    if (r < 0) {
+        return r;
     }
-    score = mu_grammar_score(grammar, text);
-    if (!score) {
-        return mu_report_error(grammar->report, MU_CODE_VALUE, word,
-                               "invalid score \"%.80s\": expected an integer, "
-                               "inf or -inf",
-                               text);
-    }
-    mu_grammar_say(grammar, location, "score", score, word);
     word = mu_grammar_take(grammar);
     if (!word) {
         return mu_grammar_expected(grammar, "the name of a node", NULL);
@@ -394,12 +383,8 @@ location_score_parse(struct mu_grammar *grammar,
 int
 mu_grammar_location(struct mu_grammar *grammar, struct mu_doc_element *location)
 {
-    int r = head_parse(grammar, location, "location");
+    int r = location_target_parse(grammar, location);
 
-    if (r < 0) {
-        return r;
-    }
-    r = location_target_parse(grammar, location);
     if (r < 0) {
         return r;
     }
@@ -472,6 +457,20 @@ references_parse(struct mu_grammar *grammar, struct mu_doc_element *constraint,
     return 0;
 }
 
+/* Reads the resources of a constraint, up to its trailing options. */
+static int
+resources_parse(struct mu_grammar *grammar, struct mu_doc_element *constraint,
+                enum qualifier qualifier, const char *const *simple)
+{
+    size_t end = options_begin(grammar);
+    struct references references;
+    int r = references_split(grammar, end, &references);
+
+    references.qualifier = qualifier;
+    grammar->position = end;
+    return r < 0 ? r : references_parse(grammar, constraint, &references, simple);
+}
+
 /* Takes "NAME=BOOL" if it comes next. 1, 0 when it does not, or -EBADMSG. */
 static int
 bool_option_parse(struct mu_grammar *grammar, struct mu_doc_element *element,
@@ -499,43 +498,17 @@ mu_grammar_colocation(struct mu_grammar *grammar,
 {
     static const char *const simple[] = {"rsc", "rsc-role", "with-rsc",
                                          "with-rsc-role"};
-    struct references references;
     const struct mu_word *word;
     const char *text;
-    const char *score;
-    size_t end;
-    int r = head_parse(grammar, colocation, "colocation");
+    int r = score_parse(grammar, colocation, "a score followed by a colon (such as inf:)");
 
     if (r < 0) {
         return r;
     }
-    word = mu_grammar_peek(grammar);
-    text = mu_grammar_label(grammar);
-    if (!text) {
-        return mu_grammar_expected(
-            grammar, "a score followed by a colon (such as inf:)", NULL);
-    }
-    score = mu_grammar_score(grammar, text);
-    if (!score) {
-        /* Other shells take it for the name of an attribute, which no schema
-         * of today allows and which has no effect. */
-        return mu_report_error(grammar->report, MU_CODE_VALUE, word,
-                               "invalid score \"%.80s\": expected an integer, "
-                               "inf or -inf",
-                               text);
-    }
-    mu_grammar_say(grammar, colocation, "score", score, word);
-    end = options_begin(grammar);
-    r = references_split(grammar, end, &references);
+    r = resources_parse(grammar, colocation, QUALIFIER_ROLE, simple);
     if (r < 0) {
         return r;
     }
-    references.qualifier = QUALIFIER_ROLE;
-    r = references_parse(grammar, colocation, &references, simple);
-    if (r < 0) {
-        return r;
-    }
-    grammar->position = end;
     for (;;) {
         word = mu_grammar_peek(grammar);
         text = mu_grammar_option(word, "node-attribute");
@@ -581,12 +554,10 @@ order_kind_parse(struct mu_grammar *grammar, struct mu_doc_element *order)
 }
 
 static int
-order_options_parse(struct mu_grammar *grammar, struct mu_doc_element *order,
-                    size_t begin)
+order_options_parse(struct mu_grammar *grammar, struct mu_doc_element *order)
 {
     int r = 1;
 
-    grammar->position = begin;
     while (r > 0) {
         r = bool_option_parse(grammar, order, "symmetrical");
         if (r == 0) {
@@ -601,28 +572,16 @@ mu_grammar_order(struct mu_grammar *grammar, struct mu_doc_element *order)
 {
     static const char *const simple[] = {"first", "first-action", "then",
                                          "then-action"};
-    struct references references;
-    size_t end;
-    int r = head_parse(grammar, order, "order");
+    int r = order_kind_parse(grammar, order);
 
     if (r < 0) {
         return r;
     }
-    r = order_kind_parse(grammar, order);
+    r = resources_parse(grammar, order, QUALIFIER_ACTION, simple);
     if (r < 0) {
         return r;
     }
-    end = options_begin(grammar);
-    r = references_split(grammar, end, &references);
-    if (r < 0) {
-        return r;
-    }
-    references.qualifier = QUALIFIER_ACTION;
-    r = references_parse(grammar, order, &references, simple);
-    if (r < 0) {
-        return r;
-    }
-    return order_options_parse(grammar, order, end);
+    return order_options_parse(grammar, order);
 }
 
 int
@@ -631,15 +590,10 @@ mu_grammar_ticket(struct mu_grammar *grammar, struct mu_doc_element *ticket)
     static const char *const policies[] = {"stop", "demote", "fence", "freeze",
                                            NULL};
     static const char *const simple[] = {"rsc", "rsc-role"};
-    struct references references;
     const struct mu_word *word;
     const char *text;
-    size_t end;
-    int r = head_parse(grammar, ticket, "rsc_ticket");
+    int r;
 
-    if (r < 0) {
-        return r;
-    }
     word = mu_grammar_peek(grammar);
     text = mu_grammar_label(grammar);
     if (!text) {
@@ -647,17 +601,10 @@ mu_grammar_ticket(struct mu_grammar *grammar, struct mu_doc_element *ticket)
                                    NULL);
     }
     mu_grammar_say(grammar, ticket, "ticket", text, word);
-    end = options_begin(grammar);
-    r = references_split(grammar, end, &references);
+    r = resources_parse(grammar, ticket, QUALIFIER_ROLE, simple);
     if (r < 0) {
         return r;
     }
-    references.qualifier = QUALIFIER_ROLE;
-    r = references_parse(grammar, ticket, &references, simple);
-    if (r < 0) {
-        return r;
-    }
-    grammar->position = end;
     word = mu_grammar_peek(grammar);
     text = mu_grammar_option(word, "loss-policy");
     if (!text) {

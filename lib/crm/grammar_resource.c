@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "crm/grammar.h"
 #include "crm/values.h"
+#include "doc/doc_child.h"
 #include "model/option.h"
 
 enum { PROVIDERS_COUNT_MAX = 64 };
@@ -113,15 +114,14 @@ type_parse(struct mu_grammar *grammar, struct mu_doc_element *primitive)
 }
 
 static int
-operations_parse(struct mu_grammar *grammar, struct mu_doc_element *primitive,
-                 struct mu_doc_element **operations)
+operations_parse(struct mu_grammar *grammar, struct mu_doc_element *primitive)
 {
     const struct mu_word *word = mu_grammar_peek(grammar);
     const char *id = mu_grammar_option(word, "$id");
     const char *reference = mu_grammar_option(word, "$id-ref");
     const char *text = id ? id : reference;
 
-    if (*operations) {
+    if (mu_doc_first_named(primitive, "operations")) {
         return mu_grammar_fail(grammar, word,
                                "\"operations\" can appear only once, before "
                                "the first \"op\"");
@@ -130,8 +130,7 @@ operations_parse(struct mu_grammar *grammar, struct mu_doc_element *primitive,
         return mu_grammar_expected(grammar, "$id=ID or $id-ref=ID", NULL);
     }
     grammar->position++;
-    *operations = mu_doc_add(primitive, "operations");
-    mu_grammar_say(grammar, *operations, id ? "id" : "id-ref", text, word);
+    mu_grammar_say(grammar, mu_doc_add(primitive, "operations"), id ? "id" : "id-ref", text, word);
     return 0;
 }
 
@@ -157,22 +156,10 @@ op_attribute_set(struct mu_grammar *grammar, struct mu_doc_element *op,
     const char *value = strchr(word->text, '=') + 1;
 
     if (strcmp(name, "$id") == 0) {
-        if (!mu_text_is_id(value)) {
-            return mu_report_error(grammar->report, MU_CODE_NAME, word,
-                                   "invalid id \"%.80s\"", value);
-        }
-        name = "id";
-    } else if (mu_text_casecmp(name, "role") == 0) {
-        const char *role = mu_grammar_role(grammar, value);
-
-        if (!role) {
-            return mu_grammar_fail(grammar, word,
-                                   "invalid role \"%.80s\": expected "
-                                   "Started, Stopped, Promoted or "
-                                   "Unpromoted",
-                                   value);
-        }
-        value = role;
+        return mu_grammar_set_id(grammar, op, value, word);
+    }
+    if (mu_text_casecmp(name, "role") == 0) {
+        return mu_grammar_set_role(grammar, op, value, word);
     }
     mu_grammar_say(grammar, op, name, value, word);
     return 0;
@@ -283,20 +270,9 @@ op_parse(struct mu_grammar *grammar, struct mu_doc_element *operations)
     }
 }
 
-static struct mu_doc_element *
-operations_get(struct mu_doc_element *primitive,
-               struct mu_doc_element **operations)
-{
-    if (!*operations) {
-        *operations = mu_doc_add(primitive, "operations");
-    }
-    return *operations;
-}
-
 static int
 sections_parse(struct mu_grammar *grammar, struct mu_doc_element *primitive)
 {
-    struct mu_doc_element *operations = NULL;
     bool is_first = true;
 
     while (!mu_grammar_is_end(grammar)) {
@@ -312,9 +288,9 @@ sections_parse(struct mu_grammar *grammar, struct mu_doc_element *primitive)
             r = mu_grammar_attributes(grammar, primitive, "utilization",
                                       primitive_sections);
         } else if (mu_grammar_accept(grammar, "operations")) {
-            r = operations_parse(grammar, primitive, &operations);
+            r = operations_parse(grammar, primitive);
         } else if (mu_grammar_accept(grammar, "op")) {
-            r = op_parse(grammar, operations_get(primitive, &operations));
+            r = op_parse(grammar, mu_doc_ensure_child(primitive, "operations", NULL));
         } else if (is_first) {
             r = mu_grammar_attributes(grammar, primitive, "instance_attributes",
                                       primitive_sections);
@@ -335,14 +311,8 @@ int
 mu_grammar_primitive(struct mu_grammar *grammar,
                      struct mu_doc_element *primitive)
 {
-    const struct mu_word *word;
-    int r = mu_grammar_take_id(grammar, "primitive", &word);
+    int r = type_parse(grammar, primitive);
 
-    if (r < 0) {
-        return r;
-    }
-    mu_grammar_say(grammar, primitive, "id", word->text, word);
-    r = type_parse(grammar, primitive);
     if (r < 0) {
         return r;
     }
@@ -393,12 +363,8 @@ mu_grammar_group(struct mu_grammar *grammar, struct mu_doc_element *group)
 {
     struct mu_doc_element *members = mu_doc_make(grammar->doc, "group");
     const struct mu_word *word;
-    int r = mu_grammar_take_id(grammar, "group", &word);
+    int r;
 
-    if (r < 0) {
-        return r;
-    }
-    mu_grammar_say(grammar, group, "id", word->text, word);
     for (;;) {
         word = mu_grammar_peek(grammar);
         if (mu_grammar_is_end(grammar) || strchr(word->text, '=') ||
@@ -429,14 +395,9 @@ mu_grammar_group(struct mu_grammar *grammar, struct mu_doc_element *group)
 int
 mu_grammar_clone(struct mu_grammar *grammar, struct mu_doc_element *clone)
 {
-    const struct mu_word *word;
     const struct mu_word *child;
-    int r = mu_grammar_take_id(grammar, "clone", &word);
+    int r;
 
-    if (r < 0) {
-        return r;
-    }
-    mu_grammar_say(grammar, clone, "id", word->text, word);
     child = mu_grammar_take(grammar);
     if (!child || strchr(child->text, '=')) {
         grammar->position -= child != NULL;
@@ -558,13 +519,8 @@ bundle_check(struct mu_grammar *grammar, const struct mu_doc_element *bundle)
 int
 mu_grammar_bundle(struct mu_grammar *grammar, struct mu_doc_element *bundle)
 {
-    const struct mu_word *word;
-    int r = mu_grammar_take_id(grammar, "bundle", &word);
+    int r;
 
-    if (r < 0) {
-        return r;
-    }
-    mu_grammar_say(grammar, bundle, "id", word->text, word);
     mu_grammar_description(grammar, bundle);
     while (!mu_grammar_is_end(grammar)) {
         r = bundle_section_parse(grammar, bundle);

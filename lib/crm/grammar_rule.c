@@ -12,29 +12,23 @@ rule_head_parse(struct mu_grammar *grammar, struct mu_doc_element *rule)
     const struct mu_word *word = mu_grammar_peek(grammar);
     const char *text = mu_grammar_option(word, "$id");
     const char *score;
+    int r;
 
     if (text) {
-        if (!mu_text_is_id(text)) {
-            return mu_report_error(grammar->report, MU_CODE_NAME, word,
-                                   "invalid id \"%.80s\"", text);
+        r = mu_grammar_set_id(grammar, rule, text, word);
+        if (r < 0) {
+            return r;
         }
-        mu_grammar_say(grammar, rule, "id", text, word);
         grammar->position++;
         word = mu_grammar_peek(grammar);
     }
     text = mu_grammar_option(word, "$role");
     text = text ? text : mu_grammar_option(word, "role");
     if (text) {
-        const char *role = mu_grammar_role(grammar, text);
-
-        if (!role) {
-            return mu_grammar_fail(grammar, word,
-                                   "invalid role \"%.80s\": expected "
-                                   "Started, Stopped, Promoted or "
-                                   "Unpromoted",
-                                   text);
+        r = mu_grammar_set_role(grammar, rule, text, word);
+        if (r < 0) {
+            return r;
         }
-        mu_grammar_say(grammar, rule, "role", role, word);
         grammar->position++;
         word = mu_grammar_peek(grammar);
     }

@@ -34,12 +34,9 @@ set_id_parse(struct mu_grammar *grammar, struct mu_doc_element *set)
     if (!id) {
         return true;
     }
-    if (!mu_text_is_id(id)) {
-        mu_report_error(grammar->report, MU_CODE_NAME, word,
-                        "invalid id \"%.80s\"", id);
+    if (mu_grammar_set_id(grammar, set, id, word) < 0) {
         return false;
     }
-    mu_grammar_say(grammar, set, "id", id, word);
     grammar->position++;
     return true;
 }
@@ -307,19 +304,12 @@ mu_grammar_tag(struct mu_grammar *grammar, struct mu_doc_element *tag)
 {
     const struct mu_word *word = mu_grammar_peek(grammar);
     const char *name = mu_grammar_label(grammar);
-    int r;
+    int r = name ? mu_grammar_set_id(grammar, tag, name, word)
+                 : mu_grammar_take_id(grammar, "tag", tag);
 
-    if (!name) {
-        r = mu_grammar_take_id(grammar, "tag", &word);
-        if (r < 0) {
-            return r;
-        }
-        name = word->text;
-    } else if (!mu_text_is_id(name)) {
-        return mu_report_error(grammar->report, MU_CODE_NAME, word,
-                               "invalid id \"%.80s\"", name);
+    if (r < 0) {
+        return r;
     }
-    mu_grammar_say(grammar, tag, "id", name, word);
     if (mu_grammar_is_end(grammar)) {
         return mu_grammar_expected(grammar, "a resource", NULL);
     }
@@ -353,16 +343,15 @@ mu_grammar_property(struct mu_grammar *grammar, struct mu_doc_element *set)
     int r;
 
     if (id) {
-        if (!mu_text_is_id(id)) {
-            return mu_report_error(grammar->report, MU_CODE_NAME, word,
-                                   "invalid id \"%.80s\"", id);
+        r = mu_grammar_set_id(grammar, set, id, word);
+        if (r < 0) {
+            return r;
         }
         if (mu_option_find(MU_SCOPE_CLUSTER, id)) {
             return mu_grammar_fail(grammar, word,
                                    "expected %.80s=VALUE, found \"%.80s\"", id,
                                    word->text);
         }
-        mu_grammar_say(grammar, set, "id", id, word);
     }
     r = mu_grammar_set(grammar, read, NULL);
     if (r < 0) {

@@ -85,8 +85,7 @@ mu_grammar_fail(struct mu_grammar *grammar, const struct mu_word *word,
 }
 
 int
-mu_grammar_take_id(struct mu_grammar *grammar, const char *what,
-                   const struct mu_word **ret_word)
+mu_grammar_take_id(struct mu_grammar *grammar, const char *what, struct mu_doc_element *element)
 {
     const struct mu_word *word = mu_grammar_take(grammar);
 
@@ -101,7 +100,33 @@ mu_grammar_take_id(struct mu_grammar *grammar, const char *what,
             "letters, digits, \"_\", \"-\" or \".\"",
             word->text);
     }
-    *ret_word = word;
+    mu_grammar_say(grammar, element, "id", word->text, word);
+    return 0;
+}
+
+int
+mu_grammar_set_id(struct mu_grammar *grammar, struct mu_doc_element *element, const char *text,
+                  const struct mu_word *word)
+{
+    if (!mu_text_is_id(text)) {
+        return mu_report_error(grammar->report, MU_CODE_NAME, word, "invalid id \"%.80s\"", text);
+    }
+    mu_grammar_say(grammar, element, "id", text, word);
+    return 0;
+}
+
+int
+mu_grammar_set_role(struct mu_grammar *grammar, struct mu_doc_element *element, const char *text,
+                    const struct mu_word *word)
+{
+    const char *role = mu_grammar_role(grammar, text);
+
+    if (!role) {
+        return mu_grammar_fail(
+            grammar, word,
+            "invalid role \"%.80s\": expected Started, Stopped, Promoted or Unpromoted", text);
+    }
+    mu_grammar_say(grammar, element, "role", role, word);
     return 0;
 }
 
