@@ -215,10 +215,7 @@ node_merge(struct mu_workspace *workspace, struct mu_doc_element *node,
 {
     struct mu_doc_element *child;
 
-    for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
-        mu_doc_set(node, mu_doc_attribute_name(from, i),
-                   mu_doc_attribute_value(from, i));
-    }
+    mu_doc_copy_attributes(node, from);
     while ((child = mu_doc_first(from))) {
         struct mu_doc_element *set = NULL;
         const char *id;

@@ -655,11 +655,7 @@ mu_command_delete(struct mu_workspace *workspace, const char *const *names,
 void
 mu_command_erase(struct mu_workspace *workspace, bool with_nodes)
 {
-    struct mu_doc_element *section = mu_doc_first(workspace->configuration);
-
-    while (section) {
-        struct mu_doc_element *next = mu_doc_next(section);
-
+    MU_DOC_FOREACH_SAFE (section, workspace->configuration) {
         if (mu_doc_is(section, "fencing-topology")) {
             mu_workspace_drop(workspace, section);
         } else if (with_nodes || !mu_doc_is(section, "nodes")) {
@@ -667,6 +663,5 @@ mu_command_erase(struct mu_workspace *workspace, bool with_nodes)
                 mu_workspace_drop(workspace, mu_doc_first_node(section));
             }
         }
-        section = next;
     }
 }

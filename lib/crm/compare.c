@@ -19,10 +19,7 @@ normal_form(struct mu_doc *doc, const struct mu_doc_element *object)
     struct mu_doc_element *copy = mu_doc_make(doc, mu_doc_name(object));
     bool is_bundle = mu_doc_is(object, "bundle");
 
-    for (unsigned i = 0; i < mu_doc_attributes_count(object); i++) {
-        mu_doc_set(copy, mu_doc_attribute_name(object, i),
-                   mu_doc_attribute_value(object, i));
-    }
+    mu_doc_copy_attributes(copy, object);
     for (unsigned pass = 0; pass < 2; pass++) {
         MU_DOC_FOREACH (child, object) {
             bool is_member = mu_kinds_of(child) != MU_KIND_NONE;

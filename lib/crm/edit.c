@@ -646,16 +646,10 @@ static bool
 is_place_of(const struct mu_doc_element *location, const char *resource,
             const char *node, bool with_bans)
 {
-    const char *id;
-    const char *rsc;
+    const char *id = mu_doc_get(location, "id");
     const char *named;
 
-    if (!mu_doc_is(location, "rsc_location")) {
-        return false;
-    }
-    id = mu_doc_get(location, "id");
-    rsc = mu_doc_get(location, "rsc");
-    if (!id || !rsc || strcmp(rsc, resource) != 0) {
+    if (!id || !mu_doc_is(location, "rsc_location") || !mu_doc_has(location, "rsc", resource)) {
         return false;
     }
     if (strncmp(id, "cli-prefer-", 11) != 0 &&
@@ -674,16 +668,11 @@ places_remove(struct mu_edit *edit, const char *resource, const char *node,
 {
     struct mu_doc_element *constraints =
         mu_workspace_section_find(&edit->workspace, "constraints");
-    struct mu_doc_element *location =
-        constraints ? mu_doc_first(constraints) : NULL;
 
-    while (location) {
-        struct mu_doc_element *next = mu_doc_next(location);
-
+    MU_DOC_FOREACH_SAFE (location, constraints) {
         if (is_place_of(location, resource, node, with_bans)) {
             mu_workspace_drop(&edit->workspace, location);
         }
-        location = next;
     }
 }
 

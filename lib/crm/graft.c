@@ -23,9 +23,7 @@ tag_copy(struct mu_doc *doc, const struct mu_doc_element *original)
 {
     struct mu_doc_element *copy = mu_doc_make(doc, mu_doc_name(original));
 
-    for (unsigned i = 0; i < mu_doc_attributes_count(original); i++) {
-        mu_doc_set(copy, mu_doc_attribute_name(original, i), mu_doc_attribute_value(original, i));
-    }
+    mu_doc_copy_attributes(copy, original);
     return copy;
 }
 

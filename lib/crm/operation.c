@@ -73,9 +73,7 @@ mu_operation_advise(struct mu_doc *cib, const char *id,
             }
         }
         for (; op && action->timeout; op = mu_doc_next(op)) {
-            const char *name = mu_doc_get(op, "name");
-
-            if (name && strcmp(name, action->name) == 0) {
+            if (mu_doc_has(op, "name", action->name)) {
                 mu_doc_set(op, "timeout", action->timeout);
             }
         }
@@ -122,13 +120,9 @@ pair_drop(struct mu_edit *edit, struct mu_doc_element *op, const char *name)
 static void
 pair_set(struct mu_doc_element *op, const char *name, const char *value)
 {
-    struct mu_doc_element *set = mu_doc_first_named(op, "instance_attributes");
-    struct mu_doc_element *pair;
+    struct mu_doc_element *set = mu_doc_ensure_child(op, "instance_attributes", NULL);
+    struct mu_doc_element *pair = mu_doc_add(set, "nvpair");
 
-    if (!set) {
-        set = mu_doc_add(op, "instance_attributes");
-    }
-    pair = mu_doc_add(set, "nvpair");
     mu_doc_set(pair, "name", name);
     mu_doc_set(pair, "value", value);
 }

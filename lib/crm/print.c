@@ -40,18 +40,6 @@ comments_print(struct mu_print *print, const struct mu_doc_element *object)
 }
 
 static void
-description_print(struct mu_print *print, const struct mu_doc_element *object)
-{
-    const char *description = mu_doc_get(object, "description");
-
-    if (description) {
-        mu_print_line(print,
-                      mu_text_make(print->arena, "description=%s",
-                                   mu_lexer_quote(print->arena, description)));
-    }
-}
-
-static void
 section_print(struct mu_print *print, const struct mu_doc_element *set,
               const char *keyword, const char *prefix)
 {
@@ -87,14 +75,10 @@ node_print(struct mu_print *print, const struct mu_doc_element *node)
         mu_text_buffer_add(&line, ":%s", type);
     }
     mu_print_line(print, line.data);
-    description_print(print, node);
+    mu_print_description(print, node);
     MU_DOC_FOREACH (set, node) {
-        if (mu_doc_name(set)) {
-            section_print(print, set,
-                          mu_doc_is(set, "utilization") ? "utilization"
-                                                        : "attributes",
-                          uname);
-        }
+        section_print(print, set, mu_doc_is(set, "utilization") ? "utilization" : "attributes",
+                      uname);
     }
 }
 
@@ -124,12 +108,8 @@ op_print(struct mu_print *print, const struct mu_doc_element *op,
     }
     mu_print_line(print, line.data);
     MU_DOC_FOREACH (set, op) {
-        if (mu_doc_name(set)) {
-            section_print(print, set,
-                          mu_doc_is(set, "meta_attributes") ? "op_meta"
-                                                            : "op_params",
-                          id ? id : usual);
-        }
+        section_print(print, set, mu_doc_is(set, "meta_attributes") ? "op_meta" : "op_params",
+                      id ? id : usual);
     }
 }
 
@@ -152,9 +132,7 @@ operations_print(struct mu_print *print,
         prefix = id;
     }
     MU_DOC_FOREACH (op, operations) {
-        if (mu_doc_name(op)) {
-            op_print(print, op, prefix);
-        }
+        op_print(print, op, prefix);
     }
 }
 
@@ -183,7 +161,7 @@ primitive_print(struct mu_print *print, const struct mu_doc_element *primitive)
                            provider ? ":" : "", type);
     }
     mu_print_line(print, line.data);
-    description_print(print, primitive);
+    mu_print_description(print, primitive);
     MU_DOC_FOREACH (child, primitive) {
         if (mu_doc_is(child, "operations")) {
             operations_print(print, child, id);
@@ -191,7 +169,7 @@ primitive_print(struct mu_print *print, const struct mu_doc_element *primitive)
             section_print(print, child, "params", id);
         } else if (mu_doc_is(child, "meta_attributes")) {
             section_print(print, child, "meta", id);
-        } else if (mu_doc_name(child)) {
+        } else {
             section_print(print, child, mu_doc_name(child), id);
         }
     }
@@ -214,7 +192,7 @@ bundle_print(struct mu_print *print, const struct mu_doc_element *bundle)
     const char *id = mu_doc_get(bundle, "id");
 
     mu_print_line(print, mu_text_make(print->arena, "bundle %s", id ? id : ""));
-    description_print(print, bundle);
+    mu_print_description(print, bundle);
     MU_DOC_FOREACH (child, bundle) {
         struct mu_text_buffer line;
 
@@ -231,10 +209,8 @@ bundle_print(struct mu_print *print, const struct mu_doc_element *bundle)
         }
         attributes_append(print, child, &line);
         MU_DOC_FOREACH (mapping, child) {
-            if (mu_doc_name(mapping)) {
-                mu_text_buffer_add(&line, " %s", mu_doc_name(mapping));
-                attributes_append(print, mapping, &line);
-            }
+            mu_text_buffer_add(&line, " %s", mu_doc_name(mapping));
+            attributes_append(print, mapping, &line);
         }
         mu_print_line(print, line.data);
     }
@@ -255,7 +231,7 @@ container_print(struct mu_print *print, const struct mu_doc_element *container,
         }
     }
     mu_print_line(print, line.data);
-    description_print(print, container);
+    mu_print_description(print, container);
     MU_DOC_FOREACH (child, container) {
         if (mu_doc_is(child, "meta_attributes")) {
             section_print(print, child, "meta", id);

@@ -89,4 +89,7 @@ const char *mu_print_usual_id(const struct mu_print *print,
 /* Returns a score as the language writes it. */
 const char *mu_print_score(const char *score);
 
+/* Adds a line with the description of 'object', if it has one. */
+void mu_print_description(struct mu_print *print, const struct mu_doc_element *object);
+
 #endif /* MU_CRM_PRINT_H */

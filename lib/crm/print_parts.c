@@ -3,7 +3,9 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
+#include "base/text.h"
 #include "base/vec.h"
 #include "crm/acl_paths.h"
 #include "crm/lexer.h"
@@ -14,6 +16,17 @@ void
 mu_print_line(struct mu_print *print, const char *line)
 {
     *mu_vec_add(print->arena, &print->lines) = line;
+}
+
+void
+mu_print_description(struct mu_print *print, const struct mu_doc_element *object)
+{
+    const char *description = mu_doc_get(object, "description");
+
+    if (description) {
+        mu_print_line(print, mu_text_make(print->arena, "description=%s",
+                                          mu_lexer_quote(print->arena, description)));
+    }
 }
 
 void
@@ -44,7 +57,7 @@ mu_print_set(const struct mu_print *print, const struct mu_doc_element *set,
     MU_DOC_FOREACH (child, set) {
         if (mu_doc_is(child, "rule")) {
             mu_print_rule(print, child, id, line);
-        } else if (mu_doc_name(child)) {
+        } else {
             mu_print_nvpair(print, child, id, line);
         }
     }
@@ -117,9 +130,7 @@ is_taken(const struct mu_doc_element *part, const char *id)
     const struct mu_doc_element *other = mu_doc_first(mu_doc_parent(part));
 
     while (other != part) {
-        const char *taken = mu_doc_get(other, "id");
-
-        if (taken && strcmp(taken, id) == 0) {
+        if (mu_doc_has(other, "id", id)) {
             return true;
         }
         other = mu_doc_next(other);
@@ -276,14 +287,10 @@ mu_print_rule(const struct mu_print *print, const struct mu_doc_element *rule,
 static void
 set_append(const struct mu_doc_element *set, struct mu_text_buffer *line)
 {
-    const char *text = mu_doc_get(set, "sequential");
-    bool is_sequential = !text || strcmp(text, "false") != 0;
-    bool requires_all;
-    const char *qualifier = mu_doc_get(set, "role");
+    bool is_sequential = !mu_doc_has(set, "sequential", "false");
+    bool requires_all = !mu_doc_has(set, "require-all", "false");
+    const char *qualifier = mu_doc_get_or(set, "role", mu_doc_get(set, "action"));
 
-    text = mu_doc_get(set, "require-all");
-    requires_all = !text || strcmp(text, "false") != 0;
-    qualifier = qualifier ? qualifier : mu_doc_get(set, "action");
     if (!requires_all) {
         mu_text_buffer_add(line, " [");
     } else if (!is_sequential) {
@@ -313,17 +320,9 @@ sets_append(const struct mu_doc_element *constraint,
     size_t count = 0;
     bool has_bracket = false;
 
-    MU_DOC_FOREACH (set, constraint) {
-        const char *sequential;
-        const char *require_all;
-
-        if (!mu_doc_is(set, "resource_set")) {
-            continue;
-        }
-        sequential = mu_doc_get(set, "sequential");
-        require_all = mu_doc_get(set, "require-all");
-        has_bracket |= (sequential && strcmp(sequential, "false") == 0) ||
-                       (require_all && strcmp(require_all, "false") == 0);
+    MU_DOC_FOREACH_NAMED (set, constraint, "resource_set") {
+        has_bracket |=
+            mu_doc_has(set, "sequential", "false") || mu_doc_has(set, "require-all", "false");
         MU_DOC_FOREACH (child, set) {
             count++;
         }
@@ -333,10 +332,8 @@ sets_append(const struct mu_doc_element *constraint,
         !mu_doc_is(constraint, "rsc_location")) {
         mu_text_buffer_add(line, " _rsc_set_");
     }
-    MU_DOC_FOREACH (set, constraint) {
-        if (mu_doc_is(set, "resource_set")) {
-            set_append(set, line);
-        }
+    MU_DOC_FOREACH_NAMED (set, constraint, "resource_set") {
+        set_append(set, line);
     }
 }
 
@@ -377,12 +374,9 @@ location_append(struct mu_print *print, const struct mu_doc_element *location,
         word_append(print, node, line);
     }
     mu_print_line(print, line->data);
-    MU_DOC_FOREACH (rule, location) {
+    MU_DOC_FOREACH_NAMED (rule, location, "rule") {
         struct mu_text_buffer text;
 
-        if (!mu_doc_is(rule, "rule")) {
-            continue;
-        }
         mu_text_buffer_init(&text, print->arena);
         mu_print_rule(print, rule, mu_doc_get(location, "id"), &text);
         mu_print_line(print, text.data + 1);
@@ -451,15 +445,8 @@ is_same_target(const struct mu_doc_element *a, const struct mu_doc_element *b)
     static const char *const names[] = {"target", "target-pattern",
                                         "target-attribute", "target-value"};
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *left = mu_doc_get(a, names[i]);
-        const char *right = mu_doc_get(b, names[i]);
-
-        if (!left != !right || (left && strcmp(left, right) != 0)) {
-            return false;
-        }
-    }
-    return true;
+    return MU_ALL(name, names, MU_COUNT(names),
+                  mu_text_equal_or_null(mu_doc_get(a, *name), mu_doc_get(b, *name)));
 }
 
 /* One line per target, its levels in order. */
@@ -472,8 +459,6 @@ mu_print_fencing(struct mu_print *print, const struct mu_doc_element *topology)
     mu_print_line(print, "fencing_topology");
     mu_text_buffer_init(&line, print->arena);
     MU_DOC_FOREACH (level, topology) {
-        const char *devices;
-
         if (!last || !is_same_target(last, level)) {
             const char *target = mu_doc_get(level, "target");
             const char *pattern = mu_doc_get(level, "target-pattern");
@@ -492,8 +477,7 @@ mu_print_fencing(struct mu_print *print, const struct mu_doc_element *topology)
                                    mu_doc_get_or(level, "target-value", ""));
             }
         }
-        devices = mu_doc_get(level, "devices");
-        mu_text_buffer_add(&line, " %s", devices ? devices : "");
+        mu_text_buffer_add(&line, " %s", mu_doc_get_or(level, "devices", ""));
         last = level;
     }
     if (last) {
@@ -555,7 +539,6 @@ permission_append(const struct mu_print *print,
 void
 mu_print_acl(struct mu_print *print, const struct mu_doc_element *object)
 {
-    const char *description = mu_doc_get(object, "description");
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, print->arena);
@@ -563,11 +546,7 @@ mu_print_acl(struct mu_print *print, const struct mu_doc_element *object)
                        mu_kinds_info(mu_kinds_of(object))->keyword);
     word_append(print, mu_doc_get_or(object, "id", ""), &line);
     mu_print_line(print, line.data);
-    if (description) {
-        mu_print_line(print,
-                      mu_text_make(print->arena, "description=%s",
-                                   mu_lexer_quote(print->arena, description)));
-    }
+    mu_print_description(print, object);
     MU_DOC_FOREACH (child, object) {
         mu_text_buffer_init(&line, print->arena);
         if (mu_doc_is(child, "role")) {
@@ -625,12 +604,8 @@ recipient_append(const struct mu_print *print,
                        mu_lexer_quote(print->arena, mu_doc_get_or(recipient, "value", "")));
     option_append(print, recipient, "description", line);
     MU_DOC_FOREACH (set, recipient) {
-        if (mu_doc_name(set)) {
-            mu_text_buffer_add(
-                line, " %s",
-                mu_doc_is(set, "meta_attributes") ? "meta" : "attributes");
-            mu_print_set(print, set, id, line);
-        }
+        mu_text_buffer_add(line, " %s", mu_doc_is(set, "meta_attributes") ? "meta" : "attributes");
+        mu_print_set(print, set, id, line);
     }
     if (is_braced) {
         mu_text_buffer_add(line, " }");
@@ -641,16 +616,11 @@ void
 mu_print_alert(struct mu_print *print, const struct mu_doc_element *alert)
 {
     const char *id = mu_doc_get(alert, "id");
-    const char *description = mu_doc_get(alert, "description");
 
     mu_print_line(print,
                   mu_text_make(print->arena, "alert %s %s", id ? id : "",
                                mu_lexer_quote(print->arena, mu_doc_get_or(alert, "path", ""))));
-    if (description) {
-        mu_print_line(print,
-                      mu_text_make(print->arena, "description=%s",
-                                   mu_lexer_quote(print->arena, description)));
-    }
+    mu_print_description(print, alert);
     MU_DOC_FOREACH (child, alert) {
         struct mu_text_buffer line;
 

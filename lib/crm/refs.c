@@ -164,13 +164,8 @@ references_replace(struct mu_doc_element *object, const char *from,
 
     MU_DOC_FOREACH_IN_TREE (element, object) {
         for (size_t i = 0; i < REFERENCES_COUNT; i++) {
-            const char *id;
-
-            if (!mu_doc_is(element, references[i].tag)) {
-                continue;
-            }
-            id = mu_doc_get(element, references[i].attribute);
-            if (id && strcmp(id, from) == 0) {
+            if (mu_doc_is(element, references[i].tag) &&
+                mu_doc_has(element, references[i].attribute, from)) {
                 mu_doc_set(element, references[i].attribute, to);
                 is_changed = true;
             }
@@ -183,13 +178,7 @@ references_replace(struct mu_doc_element *object, const char *from,
 static bool
 is_pair(const struct mu_doc_element *const sets[2])
 {
-    if (sets[0] == sets[1]) {
-        const char *sequential = mu_doc_get(sets[0], "sequential");
-
-        /* Members of an unordered set do not depend on each other. */
-        return !sequential || strcmp(sequential, "false") != 0;
-    }
-    return true;
+    return sets[0] != sets[1] || !mu_doc_has(sets[0], "sequential", "false");
 }
 
 static void
@@ -240,11 +229,8 @@ constraint_simplify(struct mu_workspace *workspace,
     enum mu_kind kind = mu_kinds_of(constraint);
     size_t needed = kind == MU_KIND_COLOCATION || kind == MU_KIND_ORDER ? 2 : 1;
     size_t count = 0;
-    struct mu_doc_element *set = mu_doc_first(constraint);
 
-    while (set) {
-        struct mu_doc_element *next = mu_doc_next(set);
-
+    MU_DOC_FOREACH_SAFE (set, constraint) {
         if (mu_doc_is(set, "resource_set")) {
             MU_DOC_FOREACH (member, set) {
                 if (count < 2) {
@@ -257,7 +243,6 @@ constraint_simplify(struct mu_workspace *workspace,
                 mu_workspace_drop(workspace, set);
             }
         }
-        set = next;
     }
     if (count < needed) {
         const char *id = mu_doc_get(constraint, "id");
@@ -287,10 +272,7 @@ constraint_tidy(struct mu_workspace *workspace,
     struct mu_doc_element *element = constraint;
 
     for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
-        const char *left = mu_doc_get(constraint, pairs[i][0]);
-        const char *right = mu_doc_get(constraint, pairs[i][1]);
-
-        if (left && right && strcmp(left, id) == 0 && strcmp(right, id) == 0) {
+        if (mu_doc_has(constraint, pairs[i][0], id) && mu_doc_has(constraint, pairs[i][1], id)) {
             mu_report_info(workspace->report, mu_doc_get(constraint, "id"),
                            "constraint \"%.80s\" is removed: \"%.80s\" cannot "
                            "depend on itself",
@@ -329,10 +311,8 @@ mu_refs_redirect(struct mu_workspace *workspace, const char *from,
 {
     struct mu_doc_element *section =
         mu_workspace_section_find(workspace, "constraints");
-    struct mu_doc_element *constraint = section ? mu_doc_first(section) : NULL;
 
-    while (constraint) {
-        struct mu_doc_element *next = mu_doc_next(constraint);
+    MU_DOC_FOREACH_SAFE (constraint, section) {
         const char *id = mu_doc_get(constraint, "id");
 
         if (id && references_replace(constraint, from, to)) {
@@ -342,7 +322,6 @@ mu_refs_redirect(struct mu_workspace *workspace, const char *from,
                            id, to, from);
             constraint_tidy(workspace, constraint, to);
         }
-        constraint = next;
     }
 }
 
@@ -370,18 +349,22 @@ devices_replace(struct mu_arena *arena, const char *devices, const char *from,
     return list.data;
 }
 
+/* Renames a device in all fencing levels. A null 'to' removes it, and the levels that are empty. */
 static void
 devices_rename(struct mu_workspace *workspace, const char *from, const char *to)
 {
     struct mu_doc_element *topology =
         mu_workspace_section_find(workspace, "fencing-topology");
 
-    MU_DOC_FOREACH (level, topology) {
+    MU_DOC_FOREACH_SAFE (level, topology) {
         const char *devices = mu_doc_get(level, "devices");
 
         if (devices) {
-            mu_doc_set(level, "devices",
-                       devices_replace(workspace->arena, devices, from, to));
+            devices = devices_replace(workspace->arena, devices, from, to);
+            mu_doc_set(level, "devices", devices);
+            if (!to && !*devices) {
+                mu_workspace_drop(workspace, level);
+            }
         }
     }
 }
@@ -406,13 +389,8 @@ references_forget(struct mu_doc_element *object, const char *id)
         struct mu_doc_element *next = mu_doc_walk(element, object);
 
         for (size_t i = 0; i < REFERENCES_COUNT; i++) {
-            const char *value;
-
-            if (!mu_doc_is(element, references[i].tag)) {
-                continue;
-            }
-            value = mu_doc_get(element, references[i].attribute);
-            if (!value || strcmp(value, id) != 0) {
+            if (!mu_doc_is(element, references[i].tag) ||
+                !mu_doc_has(element, references[i].attribute, id)) {
                 continue;
             }
             is_changed = true;
@@ -452,28 +430,6 @@ object_forget(struct mu_workspace *workspace, struct mu_doc_element *object,
     return NULL;
 }
 
-static void
-devices_remove(struct mu_workspace *workspace, const char *id)
-{
-    struct mu_doc_element *topology =
-        mu_workspace_section_find(workspace, "fencing-topology");
-    struct mu_doc_element *level = topology ? mu_doc_first(topology) : NULL;
-
-    while (level) {
-        struct mu_doc_element *next = mu_doc_next(level);
-        const char *devices = mu_doc_get(level, "devices");
-
-        if (devices) {
-            devices = devices_replace(workspace->arena, devices, id, NULL);
-            mu_doc_set(level, "devices", devices);
-            if (!*devices) {
-                mu_workspace_drop(workspace, level);
-            }
-        }
-        level = next;
-    }
-}
-
 void
 mu_refs_remove(struct mu_workspace *workspace, const char *id)
 {
@@ -494,7 +450,7 @@ mu_refs_remove(struct mu_workspace *workspace, const char *id)
             }
             object = next;
         }
-        devices_remove(workspace, gone.items[i]);
+        devices_rename(workspace, gone.items[i], NULL);
     }
 }
 

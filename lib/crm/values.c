@@ -271,11 +271,8 @@ device_check(struct mu_report *report, const struct mu_doc_element *device)
 {
     int result = 0;
 
-    MU_DOC_FOREACH (set, device) {
-        const struct mu_doc_element *pair =
-            mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
-
-        for (; pair; pair = mu_doc_next(pair)) {
+    MU_DOC_FOREACH_NAMED (set, device, "instance_attributes") {
+        MU_DOC_FOREACH (pair, set) {
             const char *name = mu_doc_get(pair, "name");
             const char *value = name ? mu_doc_get(pair, "value") : NULL;
             const char *fault =

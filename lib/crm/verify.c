@@ -340,11 +340,8 @@ utilization_check(struct verify *verify, const struct mu_doc_element *object)
 {
     const char *id = mu_kinds_name_of(object);
 
-    MU_DOC_FOREACH (set, object) {
-        const struct mu_doc_element *pair =
-            mu_doc_is(set, "utilization") ? mu_doc_first(set) : NULL;
-
-        for (; pair; pair = mu_doc_next(pair)) {
+    MU_DOC_FOREACH_NAMED (set, object, "utilization") {
+        MU_DOC_FOREACH (pair, set) {
             const char *value = mu_doc_get(pair, "value");
             int64_t number;
 
@@ -415,11 +412,8 @@ node_attribute_check(struct verify *verify, const char *node,
 static void
 node_attributes_check(struct verify *verify, const struct mu_doc_element *node)
 {
-    MU_DOC_FOREACH (set, node) {
-        const struct mu_doc_element *pair =
-            mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
-
-        for (; pair; pair = mu_doc_next(pair)) {
+    MU_DOC_FOREACH_NAMED (set, node, "instance_attributes") {
+        MU_DOC_FOREACH (pair, set) {
             if (mu_doc_is(pair, "nvpair")) {
                 node_attribute_check(verify, mu_kinds_name_of(node), pair);
             }
@@ -512,12 +506,11 @@ device_params_check(struct verify *verify,
 {
     const char *id = mu_doc_get(primitive, "id");
 
-    for (const struct mu_doc_element *set = mu_doc_first(primitive);
-         set && mu_doc_has(primitive, "class", "stonith"); set = mu_doc_next(set)) {
-        for (const struct mu_doc_element *pair =
-                 mu_doc_is(set, "instance_attributes") ? mu_doc_first(set)
-                                                       : NULL;
-             pair; pair = mu_doc_next(pair)) {
+    if (!mu_doc_has(primitive, "class", "stonith")) {
+        return;
+    }
+    MU_DOC_FOREACH_NAMED (set, primitive, "instance_attributes") {
+        MU_DOC_FOREACH (pair, set) {
             const char *name = mu_doc_get(pair, "name");
 
             pair_effect_check(verify, id, MU_SCOPE_DEVICE, pair);
@@ -582,12 +575,9 @@ parameter_get(const struct verify *verify,
     const struct mu_doc_element *source =
         template ? mu_workspace_find(&verify->workspace, template) : NULL;
 
-    MU_DOC_FOREACH (set, primitive) {
+    MU_DOC_FOREACH_NAMED (set, primitive, "instance_attributes") {
         const struct mu_doc_element *pair;
 
-        if (!mu_doc_is(set, "instance_attributes")) {
-            continue;
-        }
         pair = mu_doc_first_with(set, "nvpair", "name", name);
         if (pair) {
             const char *value = mu_doc_get(pair, "value");
@@ -697,11 +687,8 @@ parameters_check(struct verify *verify, const struct mu_doc_element *primitive,
             mu_report_set_name(verify->report, verify->report->count - 1, parameter->name);
         }
     }
-    MU_DOC_FOREACH (set, primitive) {
-        const struct mu_doc_element *pair =
-            mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
-
-        for (; pair; pair = mu_doc_next(pair)) {
+    MU_DOC_FOREACH_NAMED (set, primitive, "instance_attributes") {
+        MU_DOC_FOREACH (pair, set) {
             const char *name = mu_doc_get(pair, "name");
 
             if (name && !is_parameter(agent, name)) {
@@ -985,11 +972,8 @@ misplaced_check(struct verify *verify, const struct mu_doc_element *object)
 {
     const char *id = mu_doc_get(object, "id");
 
-    MU_DOC_FOREACH (set, object) {
-        const struct mu_doc_element *pair =
-            mu_doc_is(set, "instance_attributes") ? mu_doc_first(set) : NULL;
-
-        for (; pair; pair = mu_doc_next(pair)) {
+    MU_DOC_FOREACH_NAMED (set, object, "instance_attributes") {
+        MU_DOC_FOREACH (pair, set) {
             const char *name = mu_doc_get(pair, "name");
 
             if (name && mu_values_is_known(MU_SCOPE_RESOURCE, name)) {

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "doc/doc_match.h"
+#include "doc/doc_query.h"
 
 /* A patch in the making. Deletions come first: positions count without them. */
 struct maker {
@@ -188,10 +189,7 @@ attributes_compare(struct maker *maker, const struct mu_doc_element *from,
     change = change_add(maker, "modify", path);
     mu_doc_append(change, list);
     result = mu_doc_add(mu_doc_add(change, "change-result"), mu_doc_name(to));
-    for (unsigned i = 0; i < mu_doc_attributes_count(to); i++) {
-        mu_doc_set(result, mu_doc_attribute_name(to, i),
-                   mu_doc_attribute_value(to, i));
-    }
+    mu_doc_copy_attributes(result, to);
 }
 
 static struct row

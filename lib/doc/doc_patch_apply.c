@@ -72,10 +72,7 @@ attributes_replace(struct mu_doc_element *element,
     while (mu_doc_attributes_count(element) > 0) {
         mu_doc_unset(element, mu_doc_attribute_name(element, 0));
     }
-    for (unsigned i = 0; i < mu_doc_attributes_count(result); i++) {
-        mu_doc_set(element, mu_doc_attribute_name(result, i),
-                   mu_doc_attribute_value(result, i));
-    }
+    mu_doc_copy_attributes(element, result);
 }
 
 static void

@@ -23,6 +23,12 @@
          element = element##_parent ? mu_doc_first_named(element##_parent, name) : NULL; \
          element; element = mu_doc_next_named(element, name))
 
+/* Like MU_DOC_FOREACH(), but the body may remove or move 'element'. */
+#define MU_DOC_FOREACH_SAFE(element, parent) \
+    for (struct mu_doc_element *element##_parent = (parent), *element##_next = NULL, \
+         *element = element##_parent ? mu_doc_first(element##_parent) : NULL; \
+         element && ((void)(element##_next = mu_doc_next(element)), true); element = element##_next)
+
 /* 'top' and all elements below it, in document order. */
 #define MU_DOC_FOREACH_IN_TREE(element, top) \
     for (__typeof__(&*(top)) element = (top); element; element = mu_doc_walk(element, top))
@@ -44,6 +50,14 @@ mu_doc_get_or(const struct mu_doc_element *element, const char *name, const char
     const char *value = mu_doc_get(element, name);
 
     return value ? value : fallback;
+}
+
+static inline void
+mu_doc_copy_attributes(struct mu_doc_element *to, const struct mu_doc_element *from)
+{
+    for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
+        mu_doc_set(to, mu_doc_attribute_name(from, i), mu_doc_attribute_value(from, i));
+    }
 }
 
 #endif /* MU_DOC_DOC_QUERY_H */

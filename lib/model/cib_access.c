@@ -31,22 +31,13 @@ struct rights {
     bool before, after;
 };
 
-static const char *
-either(const struct mu_doc_element *element, const char *name,
-       const char *other)
-{
-    const char *value = mu_doc_get(element, name);
-
-    return value ? value : mu_doc_get(element, other);
-}
-
 static void
 permission_add(struct mu_cib_access *access, const struct mu_doc_element *one)
 {
     const char *kind = mu_doc_get(one, "kind");
     const char *xpath = mu_doc_get(one, "xpath");
-    const char *type = either(one, "object-type", "tag");
-    const char *id = either(one, "reference", "ref");
+    const char *type = mu_doc_get_or(one, "object-type", mu_doc_get(one, "tag"));
+    const char *id = mu_doc_get_or(one, "reference", mu_doc_get(one, "ref"));
     const char *attribute = mu_doc_get(one, "attribute");
 
     kind = kind ? kind : mu_doc_name(one);
@@ -120,7 +111,7 @@ mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
     mu_map_init(&access->marks, arena);
     one = one ? mu_doc_first_named(one, "acls") : NULL;
     for (one = one ? mu_doc_first(one) : NULL; one; one = mu_doc_next(one)) {
-        const char *name = either(one, "name", "id");
+        const char *name = mu_doc_get_or(one, "name", mu_doc_get(one, "id"));
 
         if (name &&
             (mu_doc_is(one, "acl_group") ? mu_acl_is_member(user, name)
