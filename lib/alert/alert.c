@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/peer_words.h"
+#include "wire/list.h"
 
 enum {
     RC_NOT_RUNNING = 7,
@@ -653,12 +654,6 @@ mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_stand *stand,
 /* ---- As bytes ------------------------------------------------------------- */
 
 static void
-visit_member(struct mu_archive *archive, uint32_t *node_id)
-{
-    mu_archive_u32(archive, node_id);
-}
-
-static void
 visit_fence(struct mu_archive *archive, struct mu_alert_seen_fence *fence)
 {
     mu_archive_u64(archive, &fence->op_id);
@@ -680,33 +675,19 @@ visit_run(struct mu_archive *archive, struct mu_alert_seen_run *run)
 void
 mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
-    uint32_t capacity;
-
     mu_archive_bool(archive, &seen->has_looked);
     mu_archive_i32(archive, &seen->next_call_id);
-    MU_ARCHIVE_ROWS(archive, seen->members, seen->members_count, capacity,
-                    visit_member);
-    MU_ARCHIVE_ROWS(archive, seen->fences, seen->fences_count, capacity,
-                    visit_fence);
-    (void)capacity; /* Both are copied when they change. */
+    MU_ARCHIVE_LIST(archive, seen->members, seen->members_count, mu_archive_u32);
+    MU_ARCHIVE_LIST(archive, seen->fences, seen->fences_count, visit_fence);
     mu_archive_pairs(archive, &seen->attributes, &seen->attributes_count);
     MU_ARCHIVE_ROWS(archive, seen->runs, seen->runs_count, seen->runs_capacity,
                     visit_run);
 }
 
-static void
-visit_name(struct mu_archive *archive, const char **name)
-{
-    mu_archive_text(archive, name);
-}
-
 void
 mu_alert_visit_stand(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
-    uint32_t capacity;
-
-    MU_ARCHIVE_ROWS(archive, seen->down, seen->down_count, capacity, visit_name);
-    (void)capacity; /* It is copied when it changes. */
+    MU_ARCHIVE_LIST(archive, seen->down, seen->down_count, mu_archive_text);
     seen->survives = seen->survives ? seen->survives : "";
     mu_archive_text(archive, &seen->survives);
     mu_archive_u32(archive, &seen->lost_nodes);
@@ -724,17 +705,11 @@ visit_vacant(struct mu_archive *archive, struct mu_alert_seen_vacant *vacant)
 void
 mu_alert_visit_vacant(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
-    uint32_t capacity;
-
-    MU_ARCHIVE_ROWS(archive, seen->vacant, seen->vacant_count, capacity, visit_vacant);
-    (void)capacity; /* It is made anew at each look. */
+    MU_ARCHIVE_LIST(archive, seen->vacant, seen->vacant_count, visit_vacant);
 }
 
 void
 mu_alert_visit_hazards(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
-    uint32_t capacity;
-
-    MU_ARCHIVE_ROWS(archive, seen->hazards, seen->hazards_count, capacity, visit_name);
-    (void)capacity; /* It is copied when it changes. */
+    MU_ARCHIVE_LIST(archive, seen->hazards, seen->hazards_count, mu_archive_text);
 }

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "job/spec.h"
 #include "job/task_list.h"
+#include "replica/body.h"
 
 /* The end of the year 9999. */
 static const int64_t WALL_MS_MAX = INT64_C(253402300799999);
@@ -486,17 +487,6 @@ name_derive(struct mu_arena *arena, const char *command)
     return mu_text_clean(arena, mu_arena_strndup(arena, name, DERIVED_NAME_LENGTH), MU_TEXT_LINE);
 }
 
-static struct mu_span
-spec_encode(struct mu_arena *arena, struct mu_job_spec spec)
-{
-    struct mu_writer writer;
-    struct mu_archive archive = {.writer = &writer};
-
-    mu_writer_init(&writer, arena);
-    mu_job_spec_visit(&archive, &spec);
-    return mu_writer_get(&writer);
-}
-
 /* The limit of the command holds whatever the size of the script. */
 static int
 command_check(struct form *form, const struct mu_job *job, struct mu_job_spec spec)
@@ -505,7 +495,7 @@ command_check(struct form *form, const struct mu_job *job, struct mu_job_spec sp
 
     spec.script = "";
     spec.is_output_pattern = false;
-    plain.spec = spec_encode(form->arena, spec);
+    plain.spec = mu_body_encode(form->arena, mu_job_spec_visit, &spec);
     plain.has_options = false;
     return mu_job_check(&plain, form->err);
 }
@@ -539,7 +529,7 @@ submission_read(struct form *form, const struct mu_api_credentials *credentials,
         return form->rc;
     }
     job->name = job->name[0] ? job->name : name_derive(form->arena, spec.words[0]);
-    job->spec = spec_encode(form->arena, spec);
+    job->spec = mu_body_encode(form->arena, mu_job_spec_visit, &spec);
     job->has_options |= spec.script[0] || spec.is_output_pattern;
     entry->has_options = job->has_options;
     return command_check(form, job, spec);

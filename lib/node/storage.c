@@ -20,6 +20,7 @@
 #include "replica/remotes_kept.h"
 #include "replica/removed.h"
 #include "replica/ticket.h"
+#include "wire/list.h"
 
 static const int64_t RETRY_MS = 5000;
 
@@ -82,11 +83,7 @@ step_visit(struct mu_archive *archive, struct mu_core_step *step)
     mu_archive_u64(archive, &step->place.index);
     mu_archive_span(archive, &step->batch);
     if (mu_archive_more(archive, step->missed.count > 0)) {
-        uint32_t ignored;
-
-        MU_ARCHIVE_ROWS(archive, step->missed.items, step->missed.count, ignored,
-                        mu_archive_span);
-        (void)ignored;
+        MU_ARCHIVE_LIST(archive, step->missed.items, step->missed.count, mu_archive_span);
     }
 }
 

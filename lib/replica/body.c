@@ -2,6 +2,7 @@
 #include "replica/body.h"
 
 #include "base/panic.h"
+#include "wire/list.h"
 
 void
 mu_body_zone(struct mu_archive *archive, struct mu_zone *zone)
@@ -33,20 +34,10 @@ mu_body_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count)
 }
 
 static void
-visit_nodelist(struct mu_archive *archive, struct mu_body_node **nodes,
-               uint32_t *count)
+node_visit(struct mu_archive *archive, struct mu_body_node *node)
 {
-    struct mu_body_node *list = *nodes;
-
-    mu_archive_count(archive, count);
-    if (archive->reader) {
-        list = mu_arena_new(archive->arena, struct mu_body_node, *count + 1);
-        *nodes = list;
-    }
-    for (uint32_t i = 0; i < *count; i++) {
-        mu_archive_u32(archive, &list[i].id);
-        mu_archive_text(archive, &list[i].name);
-    }
+    mu_archive_u32(archive, &node->id);
+    mu_archive_text(archive, &node->name);
 }
 
 void
@@ -68,7 +59,7 @@ mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
     mu_archive_u64(archive, &body->durable_index);
     mu_archive_bool(archive, &body->is_damaged);
     mu_archive_bool(archive, &body->is_quorate);
-    visit_nodelist(archive, &body->nodelist, &body->nodelist_count);
+    MU_ARCHIVE_LIST(archive, body->nodelist, body->nodelist_count, node_visit);
     if (mu_archive_more(archive, body->is_outvoted || body->wants_force || body->has_linked_peer)) {
         mu_archive_bool(archive, &body->is_outvoted);
     }
@@ -76,6 +67,18 @@ mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
         mu_archive_bool(archive, &body->wants_force);
         mu_archive_bool(archive, &body->has_linked_peer);
     }
+}
+
+static void
+member_visit(struct mu_archive *archive, struct mu_body_view_member *member)
+{
+    mu_archive_u32(archive, &member->node_id);
+    mu_archive_u32(archive, &member->pid);
+    mu_archive_u64(archive, &member->incarnation);
+    mu_archive_text(archive, &member->boot_id);
+    mu_archive_u32(archive, &member->feature_level);
+    mu_archive_u32(archive, &member->processors);
+    mu_archive_bool(archive, &member->is_joiner);
 }
 
 void
@@ -88,31 +91,9 @@ mu_body_view(struct mu_archive *archive, struct mu_body_view *body)
     mu_archive_bool(archive, &body->is_cold);
     mu_archive_u32(archive, &body->source_id);
     mu_archive_i64(archive, &body->wall_ms);
-    mu_archive_count(archive, &body->members_count);
-    if (archive->reader) {
-        body->members = mu_arena_new(archive->arena, struct mu_body_view_member,
-                                     body->members_count + 1);
-    }
-    for (uint32_t i = 0; i < body->members_count; i++) {
-        struct mu_body_view_member *member = &body->members[i];
-
-        mu_archive_u32(archive, &member->node_id);
-        mu_archive_u32(archive, &member->pid);
-        mu_archive_u64(archive, &member->incarnation);
-        mu_archive_text(archive, &member->boot_id);
-        mu_archive_u32(archive, &member->feature_level);
-        mu_archive_u32(archive, &member->processors);
-        mu_archive_bool(archive, &member->is_joiner);
-    }
-    visit_nodelist(archive, &body->nodelist, &body->nodelist_count);
-    mu_archive_count(archive, &body->ring_nodes_count);
-    if (archive->reader) {
-        body->ring_nodes =
-            mu_arena_new(archive->arena, uint32_t, body->ring_nodes_count + 1);
-    }
-    for (uint32_t i = 0; i < body->ring_nodes_count; i++) {
-        mu_archive_u32(archive, &body->ring_nodes[i]);
-    }
+    MU_ARCHIVE_LIST(archive, body->members, body->members_count, member_visit);
+    MU_ARCHIVE_LIST(archive, body->nodelist, body->nodelist_count, node_visit);
+    MU_ARCHIVE_LIST(archive, body->ring_nodes, body->ring_nodes_count, mu_archive_u32);
     if (mu_archive_more(archive, body->was_away)) {
         mu_archive_bool(archive, &body->was_away);
     }
@@ -222,14 +203,7 @@ mu_body_decide(struct mu_archive *archive, struct mu_body_decide *body)
 {
     mu_archive_u64(archive, &body->number);
     mu_archive_u64(archive, &body->version);
-    mu_archive_count(archive, &body->actions_count);
-    if (archive->reader) {
-        body->actions = mu_arena_new(archive->arena, struct mu_state_action,
-                                     body->actions_count + 1);
-    }
-    for (uint32_t i = 0; i < body->actions_count; i++) {
-        mu_body_action(archive, &body->actions[i]);
-    }
+    MU_ARCHIVE_LIST(archive, body->actions, body->actions_count, mu_body_action);
 }
 
 void
@@ -316,10 +290,7 @@ link_visit(struct mu_archive *archive, struct mu_body_link *entry)
 void
 mu_body_links(struct mu_archive *archive, struct mu_body_links *body)
 {
-    uint32_t ignored;
-
-    MU_ARCHIVE_ROWS(archive, body->entries, body->entries_count, ignored, link_visit);
-    (void)ignored;
+    MU_ARCHIVE_LIST(archive, body->entries, body->entries_count, link_visit);
 }
 
 static const char *
@@ -389,11 +360,7 @@ mu_body_request(struct mu_archive *archive, struct mu_body_request *body)
 void
 mu_body_jobs(struct mu_archive *archive, struct mu_body_jobs *body)
 {
-    uint32_t ignored;
-
-    MU_ARCHIVE_ROWS(archive, body->entries, body->entries_count, ignored,
-                    mu_job_entry_visit);
-    (void)ignored;
+    MU_ARCHIVE_LIST(archive, body->entries, body->entries_count, mu_job_entry_visit);
 }
 
 void
@@ -420,14 +387,7 @@ mu_body_action(struct mu_archive *archive, struct mu_state_action *action)
     mu_archive_bool(archive, &action->can_fail);
     mu_archive_u64(archive, &action->op_id);
     mu_archive_pairs(archive, &action->meta, &action->meta_count);
-    mu_archive_count(archive, &action->after_count);
-    if (archive->reader) {
-        action->after =
-            mu_arena_new(archive->arena, uint32_t, action->after_count + 1);
-    }
-    for (uint32_t i = 0; i < action->after_count; i++) {
-        mu_archive_u32(archive, &action->after[i]);
-    }
+    MU_ARCHIVE_LIST(archive, action->after, action->after_count, mu_archive_u32);
     action->run = (enum mu_run)mu_archive_enum(archive, action->run,
                                                MU_RUN_DROPPED + 1);
 }

@@ -11,6 +11,7 @@
 #include "replica/old_reason.h"
 #include "replica/state.h"
 #include "wire/delta.h"
+#include "wire/list.h"
 
 #define CONTENT_ARENA_SIZE_MAX ((size_t)1 << 30)
 
@@ -154,10 +155,7 @@ visit_revision(struct mu_archive *archive, struct mu_revision *revision)
 void
 mu_revision_visit(struct mu_archive *archive, struct mu_revisions *log)
 {
-    uint32_t ignored;
-
-    MU_ARCHIVE_ROWS(archive, log->items, log->count, ignored, visit_revision);
-    (void)ignored; /* The log is copied when it grows. */
+    MU_ARCHIVE_LIST(archive, log->items, log->count, visit_revision);
     if (archive->reader &&
         (log->count > MU_REVISIONS_COUNT_MAX + MU_REVISION_AGENTS_MAX ||
          (log->count > 0 &&
@@ -181,11 +179,8 @@ visit_row(struct mu_archive *archive, struct mu_writers_row *row)
 void
 mu_revision_visit_table(struct mu_archive *archive, struct mu_writers *writers)
 {
-    uint32_t ignored;
-
     mu_archive_bool(archive, &writers->is_tracked);
-    MU_ARCHIVE_ROWS(archive, writers->rows, writers->count, ignored, visit_row);
-    (void)ignored; /* The table is copied when it grows. */
+    MU_ARCHIVE_LIST(archive, writers->rows, writers->count, visit_row);
 }
 
 void

@@ -13,6 +13,7 @@
 #include "replica/old_reason.h"
 #include "replica/state.h"
 #include "wire/archive.h"
+#include "wire/list.h"
 
 #define COMPACT_SIZE_MIN (512 << 10)
 
@@ -27,17 +28,8 @@ visit_member(struct mu_archive *archive, struct mu_state_member *member)
 }
 
 static void
-visit_attribute(struct mu_archive *archive, struct mu_pair *attribute)
-{
-    mu_archive_text(archive, &attribute->name);
-    mu_archive_text(archive, &attribute->value);
-}
-
-static void
 visit_node(struct mu_archive *archive, struct mu_state_node *node)
 {
-    uint32_t capacity;
-
     mu_archive_u32(archive, &node->id);
     mu_archive_text(archive, &node->name);
     node->state = (enum mu_node_state)mu_archive_enum(archive, node->state,
@@ -49,9 +41,7 @@ visit_node(struct mu_archive *archive, struct mu_state_node *node)
     mu_archive_i64(archive, &node->grace_until_ms);
     mu_archive_bool(archive, &node->has_run);
     mu_archive_bool(archive, &node->was_fenced);
-    MU_ARCHIVE_ROWS(archive, node->attributes, node->attributes_count, capacity,
-               visit_attribute);
-    (void)capacity; /* Attributes are copied when they change. */
+    mu_archive_pairs(archive, &node->attributes, &node->attributes_count);
 }
 
 static void
@@ -136,12 +126,9 @@ visit_histories(struct mu_archive *archive, struct mu_state *state, bool has_cod
     struct mu_state_history *rows = NULL;
     struct mu_state_history *row;
     uint32_t count = 0;
-    uint32_t ignored;
 
     if (archive->reader) {
-        MU_ARCHIVE_ROWS(archive, rows, count, ignored,
-                        (has_codes ? visit_history : visit_old_history));
-        (void)ignored; /* A node's rows are copied when they grow. */
+        MU_ARCHIVE_LIST(archive, rows, count, (has_codes ? visit_history : visit_old_history));
         if (!histories_split(state, rows, count)) {
             archive->reader->has_failed = true;
         }
@@ -287,21 +274,13 @@ visit_move(struct mu_archive *archive, struct mu_state_move *move)
 static void
 visit_locks(struct mu_archive *archive, struct mu_state *state)
 {
-    uint32_t ignored;
-
-    MU_ARCHIVE_ROWS(archive, state->locks, state->locks_count, ignored,
-                    visit_lock);
-    (void)ignored; /* Those rows are copied when they grow. */
+    MU_ARCHIVE_LIST(archive, state->locks, state->locks_count, visit_lock);
 }
 
 static void
 visit_tickets(struct mu_archive *archive, struct mu_state *state)
 {
-    uint32_t ignored;
-
-    MU_ARCHIVE_ROWS(archive, state->tickets, state->tickets_count, ignored,
-                    visit_ticket);
-    (void)ignored;
+    MU_ARCHIVE_LIST(archive, state->tickets, state->tickets_count, visit_ticket);
 }
 
 static void
@@ -327,11 +306,7 @@ visit_removed_row(struct mu_archive *archive, struct mu_state_removed *row)
 static void
 visit_removed(struct mu_archive *archive, struct mu_state *state)
 {
-    uint32_t ignored;
-
-    MU_ARCHIVE_ROWS(archive, state->removed, state->removed_count, ignored,
-                    visit_removed_row);
-    (void)ignored; /* Those rows are copied when they change. */
+    MU_ARCHIVE_LIST(archive, state->removed, state->removed_count, visit_removed_row);
     mu_archive_u64(archive, &state->removed_index);
 }
 
@@ -466,15 +441,12 @@ static void
 visit_appendix(struct mu_archive *archive, struct mu_state *state)
 {
     struct mu_state_proposal *proposal = &state->proposal;
-    uint32_t ignored;
 
     mu_body_ids(archive, proposal->asked, &proposal->asked_count);
     mu_archive_u32(archive, &proposal->needed_count);
     mu_archive_bool(archive, &proposal->is_refused);
     mu_body_zone(archive, &state->zone);
-    MU_ARCHIVE_ROWS(archive, state->damped, state->damped_count, ignored,
-                    visit_damped);
-    (void)ignored; /* Those rows are copied when they grow. */
+    MU_ARCHIVE_LIST(archive, state->damped, state->damped_count, visit_damped);
     visit_histories_parts(archive, state);
     visit_jobs(archive, state);
     visit_tickets_attributes(archive, state);
@@ -562,13 +534,11 @@ static void
 visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
 {
     bool has_codes;
-    uint32_t ignored;
 
     visit_scalars(archive, state);
     mu_revision_visit(archive, &state->revisions);
     visit_proposal(archive, &state->proposal);
-    MU_ARCHIVE_ROWS(archive, state->members, state->members_count, ignored,
-               visit_member);
+    MU_ARCHIVE_LIST(archive, state->members, state->members_count, visit_member);
     MU_ARCHIVE_ROWS(archive, state->nodes, state->nodes_count, state->nodes_capacity,
                     visit_node);
     has_codes =
@@ -580,14 +550,11 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
                     (has_codes ? visit_fence : visit_old_fence));
     visit_tickets(archive, state);
     visit_locks(archive, state);
-    MU_ARCHIVE_ROWS(archive, state->moves, state->moves_count, ignored,
-                    visit_move);
+    MU_ARCHIVE_LIST(archive, state->moves, state->moves_count, visit_move);
     MU_ARCHIVE_ROWS(archive, state->durations, state->durations_count,
                     state->durations_capacity, visit_duration);
-    MU_ARCHIVE_ROWS(archive, state->requests, state->requests_count, ignored,
-               visit_request);
-    MU_ARCHIVE_ROWS(archive, state->actions, state->actions_count, ignored,
-               mu_body_action);
+    MU_ARCHIVE_LIST(archive, state->requests, state->requests_count, visit_request);
+    MU_ARCHIVE_LIST(archive, state->actions, state->actions_count, mu_body_action);
     visit_appendix(archive, state);
     mu_job_table_visit_refused(archive, &state->jobs);
     visit_removed(archive, state);
@@ -616,7 +583,6 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }
-    (void)ignored; /* Those rows are copied when they grow. */
 }
 
 /* Lookups rely on the order. */
