@@ -10,6 +10,7 @@
 #include "api/request_cost.h"
 #include "api/schedule_change.h"
 #include "base/field.h"
+#include "base/heap.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/api/api_job.h"
@@ -583,19 +584,9 @@ mu_api_state(struct mu_api *api)
 bool
 mu_api_wait(struct mu_api *api, uint64_t client, uint64_t request)
 {
-    if (api->waiters_count == WAITERS_COUNT_MAX) {
+    if (api->waiters_count == WAITERS_COUNT_MAX ||
+        !MU_HEAP_RESERVE(api->waiters, api->waiters_count, api->waiters_capacity)) {
         return false;
-    }
-    if (api->waiters_count == api->waiters_capacity) {
-        uint32_t capacity = api->waiters_capacity + 16;
-        struct mu_api_waiter *grown =
-            realloc(api->waiters, capacity * sizeof(*grown));
-
-        if (!grown) {
-            return false;
-        }
-        api->waiters = grown;
-        api->waiters_capacity = capacity;
     }
     api->waiters[api->waiters_count++] =
         (struct mu_api_waiter){.client = client, .request = request};
@@ -610,18 +601,9 @@ mu_api_subscribe(struct mu_api *api, uint64_t client)
             return true;
         }
     }
-    if (api->subscribers_count == WAITERS_COUNT_MAX) {
+    if (api->subscribers_count == WAITERS_COUNT_MAX ||
+        !MU_HEAP_RESERVE(api->subscribers, api->subscribers_count, api->subscribers_capacity)) {
         return false;
-    }
-    if (api->subscribers_count == api->subscribers_capacity) {
-        uint32_t capacity = api->subscribers_capacity + 16;
-        uint64_t *grown = realloc(api->subscribers, capacity * sizeof(*grown));
-
-        if (!grown) {
-            return false;
-        }
-        api->subscribers = grown;
-        api->subscribers_capacity = capacity;
     }
     api->subscribers[api->subscribers_count++] = client;
     return true;

@@ -7,6 +7,7 @@
 
 #include "api/request_cost.h"
 #include "api/response.h"
+#include "base/heap.h"
 #include "daemon/api/api_private.h"
 #include "show/acl_view.h"
 
@@ -79,16 +80,8 @@ mu_api_access_remember(struct mu_api_access *access, uint64_t client,
     if (mu_api_access_find(access, client)) {
         return true;
     }
-    if (access->clients_count == access->clients_capacity) {
-        uint32_t capacity = access->clients_capacity + 16;
-        struct client *grown =
-            reallocarray(access->clients, capacity, sizeof(*grown));
-
-        if (!grown) {
-            return false;
-        }
-        access->clients = grown;
-        access->clients_capacity = capacity;
+    if (!MU_HEAP_RESERVE(access->clients, access->clients_count, access->clients_capacity)) {
+        return false;
     }
     added.groups = strdup(credentials->groups ? credentials->groups : "");
     if (!added.groups) {

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/heap.h"
 #include "base/text.h"
 #include "sys/file_io.h"
 
@@ -140,15 +141,8 @@ mu_exec_record_load(const char *folder, struct mu_exec_record **ret_records)
                             entry->d_name)) {
             continue;
         }
-        if ((size_t)count == capacity) {
-            struct mu_exec_record *grown;
-
-            capacity = capacity ? capacity * 2 : 16;
-            grown = reallocarray(records, capacity, sizeof(*records));
-            if (!grown) {
-                break;
-            }
-            records = grown;
+        if (!MU_HEAP_RESERVE(records, (size_t)count, capacity)) {
+            break;
         }
         if (strlen(entry->d_name) < MU_EXEC_MARKER_SIZE &&
             record_read(path, &records[count])) {

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/heap.h"
 #include "base/text.h"
 #include "model/agent_env.h"
 
@@ -139,16 +140,8 @@ scan_read(struct scan *scan, uint64_t ticks_min)
             mu_text_parse_int64(entry->d_name, &pid) < 0) {
             continue;
         }
-        if (scan->count == scan->capacity) {
-            size_t capacity = scan->capacity ? scan->capacity * 2 : 256;
-            struct process *processes =
-                reallocarray(scan->processes, capacity, sizeof(*processes));
-
-            if (!processes) {
-                break; /* Those that we have can still be ended. */
-            }
-            scan->processes = processes;
-            scan->capacity = capacity;
+        if (!MU_HEAP_RESERVE(scan->processes, scan->count, scan->capacity)) {
+            break;
         }
         if (process_read((pid_t)pid, &scan->processes[scan->count]) &&
             !scan->processes[scan->count].is_kernel &&

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/heap.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/store/store_file.h"
@@ -476,14 +477,8 @@ step_keep(void *user, const struct mu_store_journal_step *step)
     struct mu_store *store = loader->store;
     unsigned char *copy;
 
-    if (store->steps_count == loader->capacity) {
-        void *grown = reallocarray(store->steps, 2 * loader->capacity + 16, sizeof(*store->steps));
-
-        if (!grown) {
-            return -ENOMEM;
-        }
-        store->steps = grown;
-        loader->capacity = 2 * loader->capacity + 16;
+    if (!MU_HEAP_RESERVE(store->steps, store->steps_count, loader->capacity)) {
+        return -ENOMEM;
     }
     copy = malloc(step->bytes.size + 1);
     if (!copy) {

@@ -14,6 +14,7 @@
 
 #include "base/array.h"
 #include "base/digest.h"
+#include "base/heap.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "sys/atomic_file.h"
@@ -378,17 +379,10 @@ mu_store_record_list(int folder, char (**ret_names)[MU_STORE_REVISION_SIZE])
         if (!mu_store_revision_is_valid(entry->d_name)) {
             continue;
         }
-        if (count == capacity) {
-            void *grown;
-
-            capacity = capacity ? capacity * 2 : 128;
-            grown = reallocarray(names, capacity, sizeof(*names));
-            if (!grown) {
-                free(names);
-                (void)closedir(dir);
-                return -ENOMEM;
-            }
-            names = grown;
+        if (!MU_HEAP_RESERVE(names, count, capacity)) {
+            free(names);
+            (void)closedir(dir);
+            return -ENOMEM;
         }
         (void)mu_text_format(names[count++], sizeof(*names), "%s",
                              entry->d_name);

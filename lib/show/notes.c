@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/field.h"
+#include "base/heap.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -932,24 +933,6 @@ compare_plan(struct pass *pass)
     mu_arena_done(&scratch);
 }
 
-static bool
-flights_grow(struct mu_notes *history, uint32_t count)
-{
-    uint32_t capacity = history->flights_capacity * 2 + 64;
-    struct seen_flight *grown;
-
-    if (count <= history->flights_capacity) {
-        return true;
-    }
-    grown = realloc(history->flights, capacity * sizeof(*grown));
-    if (!grown) {
-        return false;
-    }
-    history->flights = grown;
-    history->flights_capacity = capacity;
-    return true;
-}
-
 /* Operations that have begun. Probes are as many as resources times nodes, and
  * recurring monitors begin for ever: they are no news, but their results may
  * be. */
@@ -977,7 +960,7 @@ compare_flights(struct pass *pass)
             history->flights[at - 1].is_there = true;
             continue;
         }
-        if (!flights_grow(history, history->flights_count + 1)) {
+        if (!MU_HEAP_RESERVE(history->flights, history->flights_count, history->flights_capacity)) {
             return;
         }
         seen = &history->flights[history->flights_count];
