@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/device.h"
 
 enum { TRIES_DEFAULT = 2, TRIES_MAX = 100 };
@@ -166,11 +167,8 @@ int32_t
 mu_agent_fence_tries(const struct mu_exec_request *request, const char *name)
 {
     const char *text = setting(request, name, "retries");
-    int64_t tries = TRIES_DEFAULT;
+    int64_t tries = mu_value_number(text, TRIES_DEFAULT);
 
-    if (text && mu_text_parse_int64(text, &tries) < 0) {
-        tries = TRIES_DEFAULT;
-    }
     tries = tries < 1 ? 1 : tries;
     return (int32_t)(tries > TRIES_MAX ? TRIES_MAX : tries);
 }

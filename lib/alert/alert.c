@@ -13,7 +13,6 @@
 #include "wire/list.h"
 
 enum {
-    RC_NOT_RUNNING = 7,
     FACTS_COUNT_MAX = 10,
     /* The number of the peer's "generic error", as its tools return it. */
     FENCING_FAILED_RC = -201,
@@ -348,7 +347,7 @@ run_is_news(struct mu_alert_seen *seen, const struct mu_state_history *row)
         return !is_known;
     }
     if (strcmp(row->op.name, "monitor") == 0) {
-        if (is_done && row->rc == RC_NOT_RUNNING) {
+        if (is_done && row->rc == MU_RC_NOT_RUNNING) {
             runs_forget(seen, row->op.resource);
         } else if (!is_known) {
             run_remember(seen, row, row->rc);

@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/rows.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "model/moment_text.h"
 #include "model/names.h"
@@ -233,10 +234,9 @@ recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
     const char *enabled =
         mu_config_lookup(&recipient->meta, "enabled", &input, NULL);
     struct mu_alert_run *run;
-    bool is_enabled = true;
     env_vec env = {0};
 
-    if (enabled && mu_text_parse_bool(enabled, &is_enabled) == 0 && !is_enabled) {
+    if (!mu_value_bool(enabled, true)) {
         return;
     }
     if (!telling->is_test && !passes_filters(event, alert, recipient, &input)) {

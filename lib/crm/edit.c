@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "crm/edit_private.h"
 #include "crm/refs.h"
@@ -566,10 +567,9 @@ has_promoted_replicas(const struct mu_doc_element *object)
     for (const struct mu_doc_element *child = mu_doc_first(object);
          child && mu_doc_is(object, "bundle"); child = mu_doc_next(child)) {
         const char *most = mu_doc_get(child, "promoted-max");
-        int64_t count;
 
         most = most ? most : mu_doc_get(child, "masters");
-        if (most && mu_text_parse_int64(most, &count) == 0 && count > 0) {
+        if (mu_value_number(most, 0) > 0) {
             return true;
         }
     }

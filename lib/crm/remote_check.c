@@ -5,6 +5,7 @@
 
 #include "base/name_ranges.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "model/config_bundle.h"
 #include "model/device.h"
@@ -291,10 +292,9 @@ mu_remote_check_probes(const struct mu_config *config, struct mu_arena *arena)
 
     for (uint32_t i = 0; i < config->nodes_count; i++) {
         const char *enabled = value_of(&config->nodes[i].attributes, "resource-discovery-enabled");
-        bool is_enabled = true;
 
-        nodes += config->nodes[i].remote_kind == MU_REMOTE_KIND_REMOTE &&
-                 (!enabled || mu_text_parse_bool(enabled, &is_enabled) < 0 || is_enabled);
+        nodes +=
+            config->nodes[i].remote_kind == MU_REMOTE_KIND_REMOTE && mu_value_bool(enabled, true);
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *one = &config->resources[i];

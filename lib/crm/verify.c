@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "crm/acl_check.h"
 #include "crm/agent_check.h"
@@ -747,13 +748,7 @@ operations_of(const struct verify *verify,
 static int64_t
 interval_of(const struct mu_doc_element *op)
 {
-    const char *interval = mu_doc_get(op, "interval");
-    int64_t interval_ms = 0;
-
-    if (interval && mu_text_parse_duration(interval, &interval_ms) < 0) {
-        return -1;
-    }
-    return interval_ms;
+    return mu_value_duration_ms(mu_doc_get_or(op, "interval", "0"), -1);
 }
 
 static void

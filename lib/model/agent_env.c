@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 
 /* For sorting: a total order, the last value of a name last. */
 struct env_entry {
@@ -191,9 +192,7 @@ plain_name(struct mu_arena *arena, const char *instance,
 
         if (pair->value && (strcmp(pair->name, "globally_unique") == 0 ||
                             strcmp(pair->name, "globally-unique") == 0)) {
-            if (mu_text_parse_bool(pair->value, &is_unique) < 0) {
-                is_unique = false;
-            }
+            is_unique = mu_value_bool(pair->value, false);
         }
     }
     if (!colon || is_unique) {

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/names.h"
@@ -67,7 +68,6 @@ op_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     const char *id = mu_doc_get(element, "id");
     const char *interval = mu_doc_get(element, "interval");
     const char *enabled = mu_doc_get(element, "enabled");
-    bool is_enabled = true;
     uint32_t known = mu_index_find(&reader->ops_index, id);
 
     if (known != MU_INDEX_NONE) {
@@ -88,8 +88,7 @@ op_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
                                NULL);
     }
     fields_read(reader, element, op);
-    op->is_off = enabled && mu_text_parse_bool(enabled, &is_enabled) == 0 &&
-                 !is_enabled;
+    op->is_off = !mu_value_bool(enabled, true);
     op->params = mu_config_blocks_read(
         reader, &(struct mu_config_blocks_source){
                     .owners = {element}, .name = "instance_attributes"});

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/value.h"
 
 #define COUNT "fail-count-"
 #define LAST  "last-failure-"
@@ -91,20 +92,14 @@ mu_failcount_add(struct mu_arena *arena, const struct mu_pair *attributes,
                  struct mu_pair ret_pairs[2])
 {
     bool is_fatal;
-    int32_t count = 0;
+    int32_t count;
 
     if (!is_counted(failure, &is_fatal)) {
         return false;
     }
     ret_pairs[0].name = name_make(arena, COUNT, &failure->op);
     ret_pairs[1].name = name_make(arena, LAST, &failure->op);
-    for (uint32_t i = 0; i < attributes_count; i++) {
-        if (strcmp(attributes[i].name, ret_pairs[0].name) == 0 &&
-            attributes[i].value &&
-            mu_text_parse_score(attributes[i].value, &count) < 0) {
-            count = 0;
-        }
-    }
+    count = mu_value_score(mu_pair_find(attributes, attributes_count, ret_pairs[0].name), 0);
     ret_pairs[0].value = is_fatal || count >= MU_SCORE_INFINITY - 1
                              ? "INFINITY"
                              : mu_text_make(arena, "%d", (int)count + 1);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -13,8 +14,6 @@ struct name {
     const char *text;
     int value;
 };
-
-#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 
 static const struct name op_tasks[] = {
     {"monitor", MU_OP_TASK_MONITOR},
@@ -127,37 +126,37 @@ text_of(const struct name *table, size_t count, int value)
 const char *
 mu_names_role(enum mu_role role)
 {
-    return text_of(roles, COUNT(roles), (int)role);
+    return text_of(roles, MU_COUNT(roles), (int)role);
 }
 
 const char *
 mu_names_resource_kind(enum mu_resource_kind kind)
 {
-    return text_of(kinds, COUNT(kinds), (int)kind);
+    return text_of(kinds, MU_COUNT(kinds), (int)kind);
 }
 
 const char *
 mu_names_quorum_policy(enum mu_quorum_policy policy)
 {
-    return text_of(quorum_policies, COUNT(quorum_policies), (int)policy);
+    return text_of(quorum_policies, MU_COUNT(quorum_policies), (int)policy);
 }
 
 const char *
 mu_names_join(enum mu_join join)
 {
-    return text_of(joins, COUNT(joins), (int)join);
+    return text_of(joins, MU_COUNT(joins), (int)join);
 }
 
 const char *
 mu_names_expected(enum mu_expected expected)
 {
-    return text_of(expecteds, COUNT(expecteds), (int)expected);
+    return text_of(expecteds, MU_COUNT(expecteds), (int)expected);
 }
 
 const char *
 mu_names_op_status(enum mu_op_status status)
 {
-    return text_of(op_statuses, COUNT(op_statuses), (int)status);
+    return text_of(op_statuses, MU_COUNT(op_statuses), (int)status);
 }
 
 const char *
@@ -179,134 +178,82 @@ mu_names_rc(int32_t rc)
     if (rc == 190 || rc == 191) {
         return rc == 190 ? "degraded" : "promoted and degraded";
     }
-    return rc >= 0 && rc < (int32_t)COUNT(words) ? words[rc] : "unknown";
+    return rc >= 0 && rc < (int32_t)MU_COUNT(words) ? words[rc] : "unknown";
 }
 
-static bool
-value_of(const struct name *table, size_t count, const char *text,
-         int *ret_value)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (mu_text_casecmp(table[i].text, text) == 0) {
-            *ret_value = table[i].value;
-            return true;
-        }
-    }
-    return false;
-}
+/* Stores the value that 'table' has for 'word' in '*ret', an enum of any type; false if none. */
+#define PARSE(table, word, ret) \
+    __extension__({ \
+        const struct name *found = \
+            MU_FIND(row, table, MU_COUNT(table), mu_text_casecmp(row->text, word) == 0); \
+        if (found) { \
+            *(ret) = (__typeof__(*(ret)))found->value; \
+        } \
+        found != NULL; \
+    })
 
 bool
 mu_names_parse_role(const char *text, enum mu_role *ret_role)
 {
-    int value;
-
-    if (!value_of(roles, COUNT(roles), text, &value)) {
-        return false;
-    }
-    *ret_role = (enum mu_role)value;
-    return true;
+    return PARSE(roles, text, ret_role);
 }
 
 bool
 mu_names_parse_on_fail(const char *text, enum mu_on_fail *ret_on_fail)
 {
-    int value;
-
-    if (!value_of(on_fails, COUNT(on_fails), text, &value)) {
-        return false;
-    }
-    *ret_on_fail = (enum mu_on_fail)value;
-    return true;
+    return PARSE(on_fails, text, ret_on_fail);
 }
 
 bool
 mu_names_parse_discovery(const char *text, enum mu_discovery *ret_discovery)
 {
-    int value;
-
-    if (!value_of(discoveries, COUNT(discoveries), text, &value)) {
-        return false;
-    }
-    *ret_discovery = (enum mu_discovery)value;
-    return true;
+    return PARSE(discoveries, text, ret_discovery);
 }
 
 bool
 mu_names_parse_order_kind(const char *text, enum mu_order_kind *ret_kind)
 {
-    int value;
-
-    if (!value_of(order_kinds, COUNT(order_kinds), text, &value)) {
-        return false;
-    }
-    *ret_kind = (enum mu_order_kind)value;
-    return true;
+    return PARSE(order_kinds, text, ret_kind);
 }
 
 bool
 mu_names_parse_loss_policy(const char *text, enum mu_loss_policy *ret_policy)
 {
-    int value;
-
-    if (!value_of(loss_policies, COUNT(loss_policies), text, &value)) {
-        return false;
-    }
-    *ret_policy = (enum mu_loss_policy)value;
-    return true;
+    return PARSE(loss_policies, text, ret_policy);
 }
 
 bool
 mu_names_parse_quorum_policy(const char *text,
                              enum mu_quorum_policy *ret_policy)
 {
-    int value;
-
-    if (!value_of(quorum_policies, COUNT(quorum_policies), text, &value)) {
-        return false;
-    }
-    *ret_policy = (enum mu_quorum_policy)value;
-    return true;
+    return PARSE(quorum_policies, text, ret_policy);
 }
 
 bool
 mu_names_parse_join(const char *text, enum mu_join *ret_join)
 {
-    int value;
-
-    if (!value_of(joins, COUNT(joins), text, &value)) {
-        return false;
-    }
-    *ret_join = (enum mu_join)value;
-    return true;
+    return PARSE(joins, text, ret_join);
 }
 
 bool
 mu_names_parse_expected(const char *text, enum mu_expected *ret_expected)
 {
-    int value;
-
-    if (!value_of(expecteds, COUNT(expecteds), text, &value)) {
-        return false;
-    }
-    *ret_expected = (enum mu_expected)value;
-    return true;
+    return PARSE(expecteds, text, ret_expected);
 }
 
 enum mu_agent_class
 mu_names_agent_class(const char *text)
 {
-    int value;
+    enum mu_agent_class value = MU_AGENT_OTHER;
 
-    if (!value_of(agent_classes, COUNT(agent_classes), text, &value)) {
-        return MU_AGENT_OTHER;
-    }
-    return (enum mu_agent_class)value;
+    (void)PARSE(agent_classes, text, &value);
+    return value;
 }
 
 enum mu_op_task
 mu_names_op_task(const char *text)
 {
-    for (size_t i = 0; i < COUNT(op_tasks); i++) {
+    for (size_t i = 0; i < MU_COUNT(op_tasks); i++) {
         if (mu_text_equal(op_tasks[i].text, text)) {
             return (enum mu_op_task)op_tasks[i].value;
         }
@@ -362,25 +309,13 @@ part_is_secret(const char *part, size_t length, bool is_last)
         word[i] = to_lower(part[i]);
     }
     word[length] = '\0';
-    for (size_t i = 0; i < COUNT(harmless); i++) {
-        if (strcmp(word, harmless[i]) == 0) {
-            return false;
-        }
+    if (MU_ANY(one, harmless, MU_COUNT(harmless), strcmp(word, *one) == 0)) {
+        return false;
     }
-    for (size_t i = 0; i < COUNT(inside); i++) {
-        if (strstr(word, inside[i])) {
-            return true;
-        }
-    }
-    for (size_t i = 0; i < COUNT(whole); i++) {
-        if (strcmp(word, whole[i]) == 0) {
-            return true;
-        }
-    }
-    for (size_t i = 0; is_last && i < COUNT(last); i++) {
-        if (strcmp(word, last[i]) == 0) {
-            return true;
-        }
+    if (MU_ANY(one, inside, MU_COUNT(inside), strstr(word, *one)) ||
+        MU_ANY(one, whole, MU_COUNT(whole), strcmp(word, *one) == 0) ||
+        (is_last && MU_ANY(one, last, MU_COUNT(last), strcmp(word, *one) == 0))) {
+        return true;
     }
     /* dbpass, accesskey, apitoken */
     return (length > 4 && strcmp(word + length - 4, "pass") == 0) ||
@@ -395,7 +330,7 @@ mu_names_is_secret(const char *name, size_t length)
     static const char *const harmless[] = {"operation_key", "transition-key",
                                            "public_key", "public-key"};
 
-    for (size_t i = 0; i < COUNT(harmless); i++) {
+    for (size_t i = 0; i < MU_COUNT(harmless); i++) {
         if (strlen(harmless[i]) == length &&
             memcmp(harmless[i], name, length) == 0) {
             return false;
@@ -444,7 +379,7 @@ mu_names_failure(struct mu_arena *arena, const struct mu_status_op *op)
     if (op->status == MU_OP_STATUS_TIMEOUT) {
         return mu_text_make(arena, "its %s timed out", op->key.name);
     }
-    if (op->rc > 0 && (size_t)op->rc < COUNT(outcomes)) {
+    if (op->rc > 0 && (size_t)op->rc < MU_COUNT(outcomes)) {
         return mu_text_make(arena, "its %s %s%s%s", op->key.name, outcomes[op->rc],
                             *reason ? ": " : "", reason);
     }

@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "model/advice.h"
 #include "model/config_bundle.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "model/rule_date.h"
 
@@ -361,9 +362,7 @@ op_values_read(struct resolver *resolver, const struct picks *picks)
         (void)mu_names_parse_role(role, &params->role);
     }
     if (delay) {
-        if (mu_text_parse_duration(delay, &params->start_delay_ms) < 0) {
-            params->start_delay_ms = 0;
-        }
+        params->start_delay_ms = mu_value_duration_ms(delay, 0);
     } else if (origin && resolver->interval_ms > 0) {
         params->start_delay_ms = origin_delay(resolver, origin);
         params->has_origin = true;
@@ -407,7 +406,7 @@ clone_meta_add(struct resolver *resolver, struct picks *picks)
     const struct mu_config *config = resolver->context->config;
     struct mu_params_context context = *resolver->context;
     const char *text;
-    bool is_promotable = false;
+    bool is_promotable;
 
     while (config->resources[context.resource].kind != MU_RESOURCE_CLONE) {
         context.resource = config->resources[context.resource].parent;
@@ -422,9 +421,7 @@ clone_meta_add(struct resolver *resolver, struct picks *picks)
     picks_add_pair(picks, "globally_unique",
                    mu_params_is_unique(&context) ? "true" : "false");
     text = mu_params_meta(&context, "promotable", NULL);
-    if (text && mu_text_parse_bool(text, &is_promotable) < 0) {
-        is_promotable = false;
-    }
+    is_promotable = mu_value_bool(text, false);
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         const char *value = mu_params_meta(&context, rows[i].meta, NULL);
 
@@ -746,8 +743,7 @@ mu_params_node_attribute(const struct mu_params_context *context,
 {
     const struct mu_status_node *node = context->node;
     const struct mu_rule_input input = {.now_ms = context->now_ms};
-    uint32_t low = 0;
-    uint32_t high;
+    const struct mu_pair *transient;
 
     if (!node) {
         return NULL;
@@ -776,18 +772,9 @@ mu_params_node_attribute(const struct mu_params_context *context,
             return site ? site : context->config->options.cluster_name;
         }
     }
-    for (high = node->attributes_count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = strcmp(node->attributes[middle].name, name);
-
-        if (order == 0) {
-            return node->attributes[middle].value;
-        }
-        if (order < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
+    transient = mu_lookup_transient(node, name);
+    if (transient) {
+        return transient->value;
     }
     if (node->config_node >= context->config->nodes_count) {
         return NULL;

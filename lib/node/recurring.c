@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "model/names.h"
 #include "node/core_private.h"
+#include "replica/evidence.h"
 #include "replica/runner.h"
 
 static const int64_t REPORT_MS = 2000;
@@ -179,9 +180,7 @@ static bool
 is_of_former_role(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 {
     const struct mu_state_history *row = row_find(core, node_id, op);
-    const struct mu_state_history *last = mu_state_find_history(
-        &core->state, &(struct mu_state_history){
-                          .node_id = node_id, .op.resource = op.resource, .slot = MU_SLOT_LAST});
+    const struct mu_state_history *last = mu_evidence_find_last(&core->state, node_id, op.resource);
     enum mu_op_task task = last ? mu_names_op_task(last->op.name) : MU_OP_TASK_OTHER;
     bool is_for_promoted = row && row->expected_rc == MU_RC_PROMOTED;
 

@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/config_bundle.h"
+#include "model/lookup.h"
 #include "model/params.h"
 #include "replica/safety.h"
 
@@ -126,9 +127,7 @@ static bool
 is_probe_certain(const struct mu_state *state, uint32_t primitive)
 {
     const struct mu_config *config = state->config;
-    const struct mu_params_context context = {
-        .config = config, .resource = primitive, .now_ms = state->wall_ms};
-    const char *clone_max = mu_params_meta(&context, "clone-max", NULL);
+    const char *clone_max = mu_lookup_meta(config, primitive, state->wall_ms, "clone-max");
     uint32_t bundle = mu_config_bundle_of(config, primitive);
 
     return config->resources[primitive].container == MU_CONFIG_NONE &&

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/field.h"
 #include "base/text.h"
 
 static const struct {
@@ -127,34 +128,22 @@ mu_observation_of_readings(const struct mu_sight *sight, const json_t *known)
     return fields;
 }
 
-static int64_t
-get_number(const json_t *object, const char *name)
-{
-    return json_integer_value(json_object_get(object, name));
-}
-
-static const char *
-get_text(const json_t *object, const char *name)
-{
-    return json_string_value(json_object_get(object, name));
-}
-
 static const struct mu_resilience_answer *
 read_tolerance(const json_t *json, struct mu_arena *arena)
 {
     struct mu_resilience_answer *answer = mu_arena_new(arena, struct mu_resilience_answer, 1);
-    const char *text = get_text(json, "text");
-    const char *figure = get_text(json, "figure");
+    const char *text = mu_field_text(json, "text");
+    const char *figure = mu_field_text(json, "figure");
 
     if (!text || !figure) {
         return NULL;
     }
     mu_text_format(answer->text, sizeof(answer->text), "%s", text);
     mu_text_format(answer->figure, sizeof(answer->figure), "%s", figure);
-    answer->tolerates = (uint32_t)get_number(json, "tolerates");
-    answer->nodes = (uint32_t)get_number(json, "nodes");
-    answer->lost_nodes = (uint32_t)get_number(json, "lost_nodes");
-    answer->lost_pairs = (uint32_t)get_number(json, "lost_pairs");
+    answer->tolerates = (uint32_t)mu_field_number(json, "tolerates");
+    answer->nodes = (uint32_t)mu_field_number(json, "nodes");
+    answer->lost_nodes = (uint32_t)mu_field_number(json, "lost_nodes");
+    answer->lost_pairs = (uint32_t)mu_field_number(json, "lost_pairs");
     answer->is_current = json_is_true(json_object_get(json, "current"));
     return answer;
 }
@@ -168,7 +157,7 @@ read_splits(const json_t *json, struct mu_arena *arena)
         const json_t *split = json_array_get(json, splits->count);
 
         splits->items[splits->count++] = (struct mu_core_split){
-            (uint32_t)get_number(split, "node_id"), get_number(split, "wall_ms"),
+            (uint32_t)mu_field_number(split, "node_id"), mu_field_number(split, "wall_ms"),
             json_is_true(json_object_get(split, "needs_review"))};
     }
     return splits;
@@ -178,22 +167,23 @@ struct mu_sight
 mu_observation_read(const json_t *fields, struct mu_arena *arena)
 {
     const json_t *takeover = json_object_get(fields, "takeover");
-    uint64_t phase = (uint64_t)get_number(fields, "phase");
+    uint64_t phase = (uint64_t)mu_field_number(fields, "phase");
     struct mu_sight sight = {
         .phase = phase <= MU_CORE_ENDED ? (enum mu_core_phase)phase : MU_CORE_BOOTING,
-        .node_id = (uint32_t)get_number(fields, "node_id"),
-        .coordinator = (uint32_t)get_number(fields, "coordinator"),
+        .node_id = (uint32_t)mu_field_number(fields, "node_id"),
+        .coordinator = (uint32_t)mu_field_number(fields, "coordinator"),
         .is_quorate = json_is_true(json_object_get(fields, "quorate")),
         .is_idle = json_is_true(json_object_get(fields, "idle")),
         .is_deaf = json_is_true(json_object_get(fields, "lease_expired")),
-        .trouble = get_text(fields, "trouble"),
-        .outdated_id = (uint32_t)get_number(fields, "outdated_id"),
-        .unsupported = get_text(fields, "unsupported"),
-        .awaited = get_text(fields, "awaited"),
-        .cluster_name = get_text(fields, "cluster"),
+        .trouble = mu_field_text(fields, "trouble"),
+        .outdated_id = (uint32_t)mu_field_number(fields, "outdated_id"),
+        .unsupported = mu_field_text(fields, "unsupported"),
+        .awaited = mu_field_text(fields, "awaited"),
+        .cluster_name = mu_field_text(fields, "cluster"),
         .splits = read_splits(json_object_get(fields, "splits"), arena),
-        .takeover = {(uint32_t)get_number(takeover, "node_id"),
-                     (uint64_t)get_number(takeover, "view"), get_number(takeover, "wall_ms")},
+        .takeover = {(uint32_t)mu_field_number(takeover, "node_id"),
+                     (uint64_t)mu_field_number(takeover, "view"),
+                     mu_field_number(takeover, "wall_ms")},
         .outlook = read_tolerance(json_object_get(fields, "tolerance"), arena)};
 
     for (size_t i = 0; i < READINGS_COUNT; i++) {

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "replica/apply.h"
+#include "replica/evidence.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
 
@@ -70,13 +71,10 @@ is_removed(const struct mu_state *state, const char *resource)
 static const struct mu_state_history *
 record_find(const struct mu_state *state, uint32_t target_id, const char *resource)
 {
-    struct mu_state_history key = {
-        .node_id = target_id, .op.resource = resource, .slot = MU_SLOT_LAST};
-    const struct mu_state_history *row = mu_state_find_history(state, &key);
+    const struct mu_state_history *row = mu_evidence_find_last(state, target_id, resource);
 
     for (uint32_t i = 0; !row && i < state->nodes_count; i++) {
-        key.node_id = state->nodes[i].id;
-        row = mu_state_find_history(state, &key);
+        row = mu_evidence_find_last(state, state->nodes[i].id, resource);
     }
     return row;
 }

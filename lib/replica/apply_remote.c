@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "model/lease.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "model/remote_lease.h"
 #include "replica/apply_link.h"
@@ -283,13 +284,8 @@ static bool
 is_disabled(const struct mu_state *state, const struct mu_config *config,
             const struct mu_config_node *entry)
 {
-    const struct mu_params_context context = {
-        .config = config, .resource = entry->connection, .now_ms = state->wall_ms};
-    const char *text = mu_params_meta(&context, "target-role", NULL);
-    enum mu_role role;
-
-    return entry->remote_kind == MU_REMOTE_KIND_REMOTE && text &&
-           mu_names_parse_role(text, &role) && role == MU_ROLE_STOPPED;
+    return entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+           mu_lookup_is_disabled(config, entry->connection, state->wall_ms);
 }
 
 static void

@@ -19,6 +19,7 @@
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
+#include "sched/intent.h"
 
 /* Strikes what has ended off the record; what goes on stays. */
 static void
@@ -692,22 +693,5 @@ bool
 mu_apply_belongs_to(const struct mu_config *config, const char *history_id,
                     uint32_t resource)
 {
-    uint32_t at;
-    char id[MU_NAME_SIZE_MAX];
-    const char *colon = strrchr(history_id, ':');
-    size_t length = colon ? (size_t)(colon - history_id) : strlen(history_id);
-
-    at = mu_config_find_resource(config, history_id);
-    if (at == MU_CONFIG_NONE && length < sizeof(id)) {
-        memcpy(id, history_id, length);
-        id[length] = '\0';
-        at = mu_config_find_resource(config, id);
-    }
-    while (at != MU_CONFIG_NONE) {
-        if (at == resource) {
-            return true;
-        }
-        at = config->resources[at].parent;
-    }
-    return false;
+    return mu_intent_is_below(config, mu_state_find_primitive(config, history_id), resource);
 }

@@ -8,10 +8,13 @@
 #include "base/digest.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/device.h"
 #include "model/lease.h"
+#include "model/lookup.h"
 #include "model/params.h"
 #include "replica/apply_link.h"
+#include "replica/evidence.h"
 #include "replica/fence_private.h"
 #include "replica/fence_request.h"
 #include "replica/old_reason.h"
@@ -155,9 +158,7 @@ static bool
 node_has_device(const struct mu_state *state, uint32_t node_id,
                 const char *device)
 {
-    const struct mu_state_history key = {
-        .node_id = node_id, .op.resource = device, .slot = MU_SLOT_LAST};
-    const struct mu_state_history *row = mu_state_find_history(state, &key);
+    const struct mu_state_history *row = mu_evidence_find_last(state, node_id, device);
 
     return row && row->rc == 0 && strcmp(row->op.name, "stop") != 0;
 }
@@ -199,11 +200,8 @@ tries_max(const struct mu_state *state, const struct step *step,
                            ? NULL
                            : mu_device_param(&device, mu_text_make(arena, "pcmk_%s_retries",
                                                                    step->action));
-    int64_t tries = TRIES_DEFAULT;
+    int64_t tries = mu_value_number(text, TRIES_DEFAULT);
 
-    if (text && mu_text_parse_int64(text, &tries) < 0) {
-        tries = TRIES_DEFAULT;
-    }
     return tries < 1 ? 1 : tries > UINT32_MAX ? UINT32_MAX : (uint32_t)tries;
 }
 
@@ -1149,12 +1147,8 @@ device_param_ms(const struct mu_state *state, uint32_t index, const char *name,
 {
     const struct mu_params_context device = device_of(state, index);
     const char *text = index == MU_CONFIG_NONE ? NULL : mu_device_param(&device, name);
-    int64_t ms;
 
-    if (!text || mu_text_parse_duration(text, &ms) < 0) {
-        return fallback_ms;
-    }
-    return ms;
+    return mu_value_duration_ms(text, fallback_ms);
 }
 
 /* Tells whether a node ran a resource when the other one was lost, at 'lost_ms'. Only one side
@@ -1184,11 +1178,7 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
     int64_t worth = 0;
 
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
-        const struct mu_params_context context = {.config = state->config,
-                                                  .resource = i,
-                                                  .now_ms = state->wall_ms};
         const char *text;
-        int32_t priority = 0;
 
         if (state->config->resources[i].kind != MU_RESOURCE_PRIMITIVE ||
             state->config->resources[i].agent_class == MU_AGENT_FENCE ||
@@ -1196,11 +1186,8 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
             !was_running(state, node, state->config->resources[i].id, lost_ms)) {
             continue;
         }
-        text = mu_params_meta(&context, "priority", NULL);
-        if (text && mu_text_parse_score(text, &priority) < 0) {
-            priority = 0;
-        }
-        worth += (int64_t)priority * MU_RESOURCES_COUNT_MAX + 1;
+        text = mu_lookup_meta(state->config, i, state->wall_ms, "priority");
+        worth += (int64_t)mu_value_score(text, 0) * MU_RESOURCES_COUNT_MAX + 1;
     }
     return worth;
 }

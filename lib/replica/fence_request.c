@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "model/device.h"
 #include "model/lease.h"
 #include "replica/fence.h"
@@ -115,12 +116,10 @@ bool
 mu_fence_request_take_attribute(struct mu_state *state, struct mu_state_node *node,
                                 const char *value)
 {
-    bool is_set = false;
-
     if (mu_state_level(state) < MU_FEATURE_FENCE_REQUEST) {
         return false;
     }
-    if (!value || mu_text_parse_bool(value, &is_set) < 0 || !is_set) {
+    if (!mu_value_bool(value, false)) {
         (void)mu_state_set_attribute(state, node, MU_DEVICE_REQUESTED_ACTION, NULL);
         return false;
     }

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "model/series_name.h"
@@ -49,17 +50,6 @@ format_time(const struct review *review, int64_t wall_ms)
     return mu_arena_strdup(review->arena, text);
 }
 
-static bool
-is_stopped(const struct review *review, uint32_t resource)
-{
-    const struct mu_params_context context = {
-        .config = review->state->config, .resource = resource, .now_ms = review->wall_ms};
-    const char *text = mu_params_meta(&context, "target-role", NULL);
-    enum mu_role role;
-
-    return text && mu_names_parse_role(text, &role) && role == MU_ROLE_STOPPED;
-}
-
 /* Stopping a member of a group also stops the members after it. */
 static bool
 is_disabled(const struct review *review, uint32_t resource)
@@ -71,7 +61,7 @@ is_disabled(const struct review *review, uint32_t resource)
         uint32_t first = parent == MU_CONFIG_NONE ? at : config->resources[parent].first_child;
 
         for (uint32_t i = first; i <= at; i++) {
-            if (is_stopped(review, i)) {
+            if (mu_lookup_is_disabled(review->state->config, i, review->wall_ms)) {
                 return true;
             }
         }

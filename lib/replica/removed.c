@@ -592,9 +592,7 @@ bool
 mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_filter filter = {.node_id = node_id, .resource = resource};
-    const struct mu_state_history key = {
-        .node_id = node_id, .op.resource = resource, .slot = MU_SLOT_LAST};
-    const struct mu_state_history *found = mu_state_find_history(state, &key);
+    const struct mu_state_history *found = mu_evidence_find_last(state, node_id, resource);
     struct mu_state_history last;
     struct mu_state_history *row;
 

@@ -8,6 +8,7 @@
 #include "model/failcount.h"
 #include "replica/apply_link.h"
 #include "replica/drained_role.h"
+#include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/old_reason.h"
@@ -416,10 +417,8 @@ static void
 history_delete(struct mu_apply *apply, const struct mu_state_action *action)
 {
     struct mu_state *state = apply->state;
-    const struct mu_state_history key = {.node_id = action->node_id,
-                                         .op.resource = action->op.resource,
-                                         .slot = MU_SLOT_LAST};
-    const struct mu_state_history *last = mu_state_find_history(state, &key);
+    const struct mu_state_history *last =
+        mu_evidence_find_last(state, action->node_id, action->op.resource);
 
     if (last && mu_evidence_is_failure(last) &&
         mu_evidence_hold(state, last) == MU_HOLD_YES &&

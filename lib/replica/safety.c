@@ -6,8 +6,11 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/config_bundle.h"
+#include "model/lookup.h"
 #include "model/params.h"
+#include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/job_trouble.h"
 #include "replica/remotes.h"
@@ -30,9 +33,6 @@ static bool
 is_arriving(const struct mu_state *state, const struct mu_state_node *node,
             const char *resource, const struct mu_state_history *own)
 {
-    struct mu_state_history key = {.op.resource = resource,
-                                   .slot = MU_SLOT_LAST};
-
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *flight = &state->pending_ops[i];
 
@@ -49,10 +49,9 @@ is_arriving(const struct mu_state *state, const struct mu_state_node *node,
         }
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_history *row;
+        const struct mu_state_history *row =
+            mu_evidence_find_last(state, state->nodes[i].id, resource);
 
-        key.node_id = state->nodes[i].id;
-        row = mu_state_find_history(state, &key);
         if (row && strcmp(row->op.name, "migrate_to") == 0 &&
             strcmp(row->migrate_target, node->name) == 0 &&
             (!own || own->call_id < row->call_id)) {
@@ -219,7 +218,6 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
     const struct mu_rule_input input = {.now_ms = state->wall_ms};
     const struct mu_config_node *entry;
     const char *value;
-    bool is_enabled;
 
     if (!config || primitive == MU_CONFIG_NONE) {
         return true;
@@ -243,7 +241,7 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
            !is_beside_container(config, primitive, entry) &&
            (config->resources[primitive].is_implied ||
             mu_config_bundle_of(config, primitive) == MU_CONFIG_NONE) &&
-           (!value || mu_text_parse_bool(value, &is_enabled) < 0 || is_enabled);
+           mu_value_bool(value, true);
 }
 
 /* On a remote or guest node, only the scheduler knows which parts of a bundle need a probe. */
@@ -315,12 +313,8 @@ has_quorum_for(const struct mu_state *state,
 static const char *
 meta_of(const struct mu_state *state, uint32_t primitive, const char *name)
 {
-    const struct mu_params_context context = {.config = state->config,
-                                              .resource = primitive,
-                                              .now_ms = state->wall_ms};
-
     return state->config && primitive != MU_CONFIG_NONE
-               ? mu_params_meta(&context, name, NULL)
+               ? mu_lookup_meta(state->config, primitive, state->wall_ms, name)
                : NULL;
 }
 
@@ -328,9 +322,8 @@ static int32_t
 promoted_max(const struct mu_state *state, uint32_t primitive)
 {
     const char *text = meta_of(state, primitive, "promoted-max");
-    int32_t most;
 
-    return text && mu_text_parse_score(text, &most) == 0 ? most : 1;
+    return mu_value_score(text, 1);
 }
 
 /* The documented meaning of "requires": unless it says otherwise, a resource
@@ -822,16 +815,9 @@ mu_safety_is_managed(const struct mu_state *state, const char *resource)
     uint32_t primitive = mu_state_find_primitive(config, resource);
     const char *value = meta_of(state, primitive, "is-managed");
     const char *maintenance = meta_of(state, primitive, "maintenance");
-    bool is_wanted = true;
-    bool is_in_maintenance = is_maintenance_mode(state);
 
-    if (value && mu_text_parse_bool(value, &is_wanted) < 0) {
-        is_wanted = true; /* The default. */
-    }
-    if (maintenance && mu_text_parse_bool(maintenance, &is_in_maintenance) < 0) {
-        is_in_maintenance = false;
-    }
-    return is_wanted && !is_in_maintenance;
+    return mu_value_bool(value, true) &&
+           !(maintenance ? mu_value_bool(maintenance, false) : is_maintenance_mode(state));
 }
 
 /* Returns a resource that may run on 'node' without anybody knowing, or null. Also
@@ -1014,12 +1000,11 @@ mu_safety_is_said_of(const struct mu_state *state, const struct mu_state_node *n
     const struct mu_config_node *configured =
         state->config ? mu_config_find_node(state->config, node->name) : NULL;
     const char *value = mu_state_get_attribute(node, attribute);
-    bool is_on;
 
     if (!value && configured) {
         value = mu_config_lookup(&configured->attributes, attribute, &input, NULL);
     }
-    return value && mu_text_parse_bool(value, &is_on) == 0 && is_on;
+    return mu_value_bool(value, false);
 }
 
 bool

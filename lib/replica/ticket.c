@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/status_edit.h"
 #include "model/ticket_edit.h"
 
@@ -53,9 +54,8 @@ int64_t
 mu_ticket_expiry_s(const struct mu_status_ticket *ticket)
 {
     const char *text = mu_ticket_get_attribute(ticket, "expires");
-    int64_t expiry_s;
 
-    return text && mu_text_parse_int64(text, &expiry_s) == 0 ? expiry_s : INT64_MAX;
+    return mu_value_number(text, INT64_MAX);
 }
 
 /* A manual ticket of booth has no lease: its "expires" is a time before the grant, which can be

@@ -161,8 +161,6 @@ mu_flight_read(struct mu_sched *sched)
     }
 }
 
-enum { RC_NOT_RUNNING = 7 };
-
 /* Whatever else is to be done with the resource comes after. */
 static void
 conflicts_order(struct mu_sched *sched, struct mu_sched_action *flying)
@@ -211,7 +209,7 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
     if (verb == MU_VERB_MONITOR && flight->op.interval_ms == 0) {
         struct mu_sched_resource *clone = mu_state_clone_of(resource);
 
-        action->expected_rc = RC_NOT_RUNNING;
+        action->expected_rc = MU_RC_NOT_RUNNING;
         mu_order_before(sched, action, clone ? clone : resource, MU_VERB_START, MU_ORDER_ORDERED);
     }
     mu_explain_cause(sched, action, "the operation is already in progress");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "model/names.h"
 #include "model/update_mark.h"
 #include "sched/action.h"
@@ -55,8 +56,6 @@ palette_make(const struct mu_config_options *options,
 static int32_t
 value_score(const char *value, const struct palette *palette)
 {
-    int32_t score;
-
     if (mu_text_casecmp(value, "red") == 0) {
         return palette->red;
     }
@@ -66,7 +65,7 @@ value_score(const char *value, const struct palette *palette)
     if (mu_text_casecmp(value, "green") == 0) {
         return palette->green;
     }
-    return mu_text_parse_score(value, &score) == 0 ? score : 0;
+    return mu_value_score(value, 0);
 }
 
 /* '*worst' is the first of those that speak most against the node. */
@@ -144,9 +143,7 @@ exempt_list(struct mu_sched *sched)
         const char *value =
             mu_setup_meta(sched, sched->top.items[i], "allow-unhealthy-nodes");
 
-        if (!value || mu_text_parse_bool(value, &is_exempt[i]) < 0) {
-            is_exempt[i] = false;
-        }
+        is_exempt[i] = mu_value_bool(value, false);
     }
     return is_exempt;
 }

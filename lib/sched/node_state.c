@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "model/lease.h"
+#include "model/lookup.h"
 #include "model/update_mark.h"
 
 static const char *const CAUSES[] = {
@@ -89,27 +91,12 @@ mu_node_state_set_failed(struct mu_sched *sched, uint32_t node, const char *inst
     }
 }
 
-/* Binary search in the sorted attributes of a status. */
 static const char *
-pair_find(const struct mu_pair *pairs, uint32_t count, const char *name)
+transient_value(const struct mu_status_node *status, const char *name)
 {
-    uint32_t low = 0;
-    uint32_t high = count;
+    const struct mu_pair *pair = mu_lookup_transient(status, name);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = strcmp(pairs[middle].name, name);
-
-        if (order == 0) {
-            return pairs[middle].value;
-        }
-        if (order < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return NULL;
+    return pair ? pair->value : NULL;
 }
 
 const char *
@@ -143,7 +130,7 @@ mu_node_state_value(const struct mu_snapshot *snapshot,
             return value ? value : snapshot->config->options.cluster_name;
         }
     }
-    value = pair_find(status->attributes, status->attributes_count, name);
+    value = transient_value(status, name);
     if (!value && config) {
         value = mu_config_lookup(&config->attributes, name, &input, next);
     }
@@ -161,16 +148,14 @@ static bool
 attribute_is_true(struct mu_sched *sched, uint32_t node, const char *name)
 {
     const char *text = mu_node_state_attribute(sched, node, name);
-    bool value;
 
-    return text && mu_text_parse_bool(text, &value) == 0 && value;
+    return mu_value_bool(text, false);
 }
 
 bool
 mu_node_state_asks_to_leave(const struct mu_sched_node *node)
 {
-    const char *value =
-        pair_find(node->status->attributes, node->status->attributes_count, "shutdown");
+    const char *value = transient_value(node->status, "shutdown");
 
     return value && strcmp(value, "0") != 0;
 }
@@ -179,18 +164,14 @@ bool
 mu_node_state_is_to_end(struct mu_sched *sched, uint32_t node)
 {
     const char *terminate = mu_node_state_attribute(sched, node, "terminate");
-    int64_t number;
-    bool value = false;
 
-    return terminate && ((mu_text_parse_bool(terminate, &value) == 0 && value) ||
-                         (mu_text_parse_int64(terminate, &number) == 0 && number > 0));
+    return mu_value_bool(terminate, false) || mu_value_number(terminate, 0) > 0;
 }
 
 void
 mu_node_state_read_modes(struct mu_sched *sched, struct mu_sched_node *node)
 {
-    const char *mark =
-        pair_find(node->status->attributes, node->status->attributes_count, MU_UPDATE_MARK);
+    const char *mark = transient_value(node->status, MU_UPDATE_MARK);
 
     sched->is_updating |= mark != NULL;
     node->is_updated = mark && strncmp(mark, MU_UPDATE_MARK_DONE, strlen(MU_UPDATE_MARK_DONE)) == 0;

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/config_bundle.h"
 #include "model/device.h"
 #include "model/lease.h"
@@ -171,18 +172,16 @@ static int32_t
 int_read(struct reader *reader, const char *name, int32_t standard)
 {
     const char *text = meta_read(reader, name);
-    int32_t value;
 
-    return text && mu_text_parse_score(text, &value) == 0 ? value : standard;
+    return mu_value_score(text, standard);
 }
 
 static bool
 bool_read(struct reader *reader, const char *name, bool standard)
 {
     const char *text = meta_read(reader, name);
-    bool value;
 
-    return text && mu_text_parse_bool(text, &value) == 0 ? value : standard;
+    return mu_value_bool(text, standard);
 }
 
 static enum mu_role

@@ -12,6 +12,7 @@
 #include "explain/why.h"
 #include "model/failcount.h"
 #include "model/lease.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "replica/fence.h"
@@ -386,22 +387,11 @@ unseen_next(const struct report *report)
                         (left_ms + 999) / 1000);
 }
 
-static const char *
-attribute_of(const struct mu_state_node *node, const char *name)
-{
-    for (uint32_t i = 0; i < node->attributes_count; i++) {
-        if (strcmp(node->attributes[i].name, name) == 0) {
-            return node->attributes[i].value;
-        }
-    }
-    return NULL;
-}
-
 /* Without any fence device, a fencing request waits while the node stays online. */
 static void
 add_pending_request(struct report *report, const struct mu_state_node *node)
 {
-    const char *value = attribute_of(node, "terminate");
+    const char *value = mu_state_get_attribute(node, "terminate");
     bool is_requested = false;
 
     if (!report->sight->plan || !report->sight->plan->lacks_fence_device || !value ||
@@ -423,7 +413,7 @@ add_pending_request(struct report *report, const struct mu_state_node *node)
 static void
 add_reset(struct report *report, const struct mu_state_node *node)
 {
-    const char *cause = attribute_of(node, MU_LEASE_ATTRIBUTE_RESET);
+    const char *cause = mu_state_get_attribute(node, MU_LEASE_ATTRIBUTE_RESET);
 
     if (cause && *cause && report->sight->wall_ms - node->since_ms < RESET_SHOWN_MS) {
         add(report, &(struct mu_diagnostic){
@@ -783,7 +773,7 @@ static const char *
 failure_text(const struct mu_state_node *node, const struct mu_state_history *failure,
              struct mu_arena *arena)
 {
-    const char *count = attribute_of(node, mu_failcount_name(arena, &failure->op));
+    const char *count = mu_state_get_attribute(node, mu_failcount_name(arena, &failure->op));
     bool is_probe = failure->op.interval_ms == 0 && strcmp(failure->op.name, "monitor") == 0;
     bool is_repeated = count && strcmp(count, "1") != 0 && strcmp(count, "INFINITY") != 0;
 
@@ -1010,9 +1000,6 @@ is_within(const struct mu_tree_item *item, const struct mu_tree_item *clone)
 static bool
 is_vacant(const struct report *report, const struct mu_tree_item *clone)
 {
-    const struct mu_params_context context = {.config = report->sight->state->config,
-                                              .resource = clone->index,
-                                              .now_ms = report->sight->wall_ms};
     const char *wanted;
     bool has_copy = false;
 
@@ -1022,7 +1009,8 @@ is_vacant(const struct report *report, const struct mu_tree_item *clone)
         clone->target == MU_ROLE_UNPROMOTED) {
         return false;
     }
-    wanted = mu_params_meta(&context, "promoted-max", NULL);
+    wanted = mu_lookup_meta(report->sight->state->config, clone->index, report->sight->wall_ms,
+                            "promoted-max");
     if (wanted && strcmp(wanted, "0") == 0) {
         return false;
     }
@@ -1279,10 +1267,8 @@ mu_show_problems(const struct mu_sight *sight,
 static bool
 has_way_back(const struct mu_sight *sight, const struct mu_tree_item *instance)
 {
-    const struct mu_params_context context = {.config = sight->state->config,
-                                              .resource = instance->index,
-                                              .now_ms = sight->wall_ms};
-    const char *expiry = mu_params_meta(&context, "failure-timeout", NULL);
+    const char *expiry =
+        mu_lookup_meta(sight->state->config, instance->index, sight->wall_ms, "failure-timeout");
     int64_t expiry_ms = 0;
 
     return expiry && mu_text_parse_duration(expiry, &expiry_ms) == 0 && expiry_ms > 0;
@@ -1411,7 +1397,7 @@ stand_resets(const struct report *report, struct mu_alert_stand *stand)
     MU_VEC(struct mu_alert_reset) resets = {0};
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const char *cause = attribute_of(&state->nodes[i], MU_LEASE_ATTRIBUTE_RESET);
+        const char *cause = mu_state_get_attribute(&state->nodes[i], MU_LEASE_ATTRIBUTE_RESET);
 
         if (cause && *cause && state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
             *mu_vec_add(report->arena, &resets) =

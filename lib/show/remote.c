@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "replica/fence_lease.h"
@@ -39,17 +40,6 @@ container_of(const struct mu_state *state, const struct mu_state_node *node)
                : NULL;
 }
 
-static bool
-is_disabled(const struct mu_sight *sight, const struct mu_config_node *entry)
-{
-    const struct mu_params_context context = {
-        .config = sight->state->config, .resource = entry->connection, .now_ms = sight->wall_ms};
-    const char *target = mu_params_meta(&context, "target-role", NULL);
-    enum mu_role role;
-
-    return target && mu_names_parse_role(target, &role) && role == MU_ROLE_STOPPED;
-}
-
 const char *
 mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *node)
 {
@@ -70,8 +60,9 @@ mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *
     case MU_NODE_STATE_DOWN:
         break;
     }
-    return !entry                       ? "it has no connection resource"
-           : is_disabled(sight, entry)  ? "its connection is disabled"
+    return !entry ? "it has no connection resource"
+           : mu_lookup_is_disabled(sight->state->config, entry->connection, sight->wall_ms)
+               ? "its connection is disabled"
            : node->was_fenced           ? "fenced or confirmed off"
            : node->remote.has_shut_down ? "shut down cleanly"
            : failure_of(node)           ? "cannot connect"
@@ -171,7 +162,8 @@ is_down_on_purpose(const struct mu_sight *sight, const struct mu_state_node *nod
 {
     const struct mu_config_node *entry = mu_remotes_find_config(sight->state, node);
 
-    return !entry || is_disabled(sight, entry) ||
+    return !entry ||
+           mu_lookup_is_disabled(sight->state->config, entry->connection, sight->wall_ms) ||
            (entry->container != MU_CONFIG_NONE && node->remote.attempts == 0);
 }
 

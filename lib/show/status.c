@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "replica/evidence.h"
 #include "replica/remotes.h"
 #include "show/hazard.h"
 #include "show/health.h"
@@ -48,9 +49,7 @@ since_of(const struct build *build, const struct mu_tree_item *item)
     if (!place) {
         return mu_history_index_find(build->histories, item->resource).changed_ms;
     }
-    last = mu_state_find_history(state, &(struct mu_state_history){.node_id = place->id,
-                                                                   .op.resource = item->resource,
-                                                                   .slot = MU_SLOT_LAST});
+    last = mu_evidence_find_last(state, place->id, item->resource);
     return last ? last->changed_ms : 0;
 }
 

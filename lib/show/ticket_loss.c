@@ -2,17 +2,14 @@
 #include "show/ticket_loss.h"
 
 #include "model/ticket_edit.h"
+#include "sched/intent.h"
 
 static bool
 is_named(const struct mu_config *config, const struct mu_tree_item *instance, uint32_t resource,
          enum mu_role role)
 {
-    for (uint32_t i = instance->index; i != MU_CONFIG_NONE; i = config->resources[i].parent) {
-        if (i == resource) {
-            return role != MU_ROLE_PROMOTED || instance->role == MU_ROLE_PROMOTED;
-        }
-    }
-    return false;
+    return mu_intent_is_below(config, instance->index, resource) &&
+           (role != MU_ROLE_PROMOTED || instance->role == MU_ROLE_PROMOTED);
 }
 
 static bool

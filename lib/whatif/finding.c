@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "model/device.h"
 #include "model/hook.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "model/override.h"
 #include "model/pace.h"
@@ -23,12 +24,7 @@
 static const char *
 param_of(const struct mu_params *params, const char *name)
 {
-    for (uint32_t i = 0; i < params->params_count; i++) {
-        if (strcmp(params->params[i].name, name) == 0) {
-            return params->params[i].value;
-        }
-    }
-    return NULL;
+    return mu_pair_find(params->params, params->params_count, name);
 }
 
 /* Of a start, on no node in particular. */
@@ -408,10 +404,7 @@ judge_primitive(const struct mu_finding_view *view, uint32_t primitive,
 {
     const struct mu_config *config = view->snapshot->config;
     const struct mu_config_resource *resource = &config->resources[primitive];
-    const struct mu_params_context context = {.config = config,
-                                              .resource = primitive,
-                                              .now_ms = view->snapshot->now_ms};
-    const char *text = mu_params_meta(&context, "failure-timeout", NULL);
+    const char *text = mu_lookup_meta(config, primitive, view->snapshot->now_ms, "failure-timeout");
     int64_t expiry_ms = 0;
     int64_t longest_ms = 0;
 

@@ -8,6 +8,7 @@
 #include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/ticket_edit.h"
 
 struct wanted {
     const struct mu_snapshot *snapshot;
@@ -171,13 +172,9 @@ dependencies_follow(struct wanted *wanted)
 static bool
 has_ticket(const struct mu_status *status, const char *id)
 {
-    for (uint32_t i = 0; i < status->tickets_count; i++) {
-        if (strcmp(status->tickets[i].id, id) == 0) {
-            return status->tickets[i].is_granted &&
-                   !status->tickets[i].is_standby;
-        }
-    }
-    return false;
+    const struct mu_status_ticket *ticket = mu_ticket_find(status, id);
+
+    return ticket && ticket->is_granted && !ticket->is_standby;
 }
 
 static void

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_LOOKUP_H
+#define MU_MODEL_LOOKUP_H
+
+/* Lookup: reads single values of a resource or node, without resolving all its parameters. */
+
+#include "base/array.h"
+#include "base/text.h"
+#include "model/names.h"
+#include "model/params.h"
+
+/* Returns a meta attribute as it applies without regard to a node, or null. */
+static inline const char *
+mu_lookup_meta(const struct mu_config *config, uint32_t resource, int64_t now_ms, const char *name)
+{
+    struct mu_params_context context = {.config = config, .resource = resource, .now_ms = now_ms};
+
+    return mu_params_meta(&context, name, NULL);
+}
+
+/* Tells whether the target-role of 'resource' is Stopped. */
+static inline bool
+mu_lookup_is_disabled(const struct mu_config *config, uint32_t resource, int64_t now_ms)
+{
+    const char *text = mu_lookup_meta(config, resource, now_ms, "target-role");
+    enum mu_role role;
+
+    return text && mu_names_parse_role(text, &role) && role == MU_ROLE_STOPPED;
+}
+
+/* Returns a transient attribute, or null. The attributes of a node are sorted by name. */
+static inline const struct mu_pair *
+mu_lookup_transient(const struct mu_status_node *node, const char *name)
+{
+    const struct mu_pair *pairs = node->attributes;
+    uint32_t at = MU_LOWER_BOUND(pair, pairs, node->attributes_count, strcmp(pair->name, name) < 0);
+
+    return at < node->attributes_count && mu_text_equal(pairs[at].name, name) ? &pairs[at] : NULL;
+}
+
+#endif /* MU_MODEL_LOOKUP_H */
