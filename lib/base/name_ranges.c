@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scan.h"
 #include "base/text.h"
 
 enum { DIGITS_MAX = 15 };
@@ -17,12 +18,6 @@ struct name {
     int64_t number;
 };
 
-static bool
-is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 static struct name
 split(struct mu_arena *arena, const char *whole)
 {
@@ -30,11 +25,11 @@ split(struct mu_arena *arena, const char *whole)
     size_t end = strcspn(whole, ".");
     size_t start;
 
-    while (end > 0 && !is_digit(whole[end - 1])) {
+    while (end > 0 && !mu_scan_is_digit(whole[end - 1])) {
         end--;
     }
     start = end;
-    while (start > 0 && is_digit(whole[start - 1])) {
+    while (start > 0 && mu_scan_is_digit(whole[start - 1])) {
         start--;
     }
     if (start > 0 && end - start <= DIGITS_MAX) {

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/panic.h"
+#include "base/scan.h"
 #include "base/span.h"
 
 enum { PIECES_MAX = 8, DIGITS_MAX = 24 };
@@ -142,22 +143,16 @@ mu_text_vmake(struct mu_arena *arena, const char *format, va_list args)
     return text;
 }
 
-static bool
-is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 static int
 digits_parse(const char **text, int64_t *ret_value)
 {
     const char *c = *text;
     int64_t value = 0;
 
-    if (!is_digit(*c)) {
+    if (!mu_scan_is_digit(*c)) {
         return -EBADMSG;
     }
-    for (; is_digit(*c); c++) {
+    for (; mu_scan_is_digit(*c); c++) {
         if (__builtin_mul_overflow(value, 10, &value) ||
             __builtin_add_overflow(value, *c - '0', &value)) {
             return -ERANGE;
@@ -409,20 +404,14 @@ mu_text_parse_user_duration(const char *text, int64_t *ret_ms)
     return duration_parse(text, false, ret_ms);
 }
 
-static char
-to_lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
-}
-
 int
 mu_text_casecmp(const char *a, const char *b)
 {
-    while (*a && to_lower(*a) == to_lower(*b)) {
+    while (*a && mu_scan_to_lower(*a) == mu_scan_to_lower(*b)) {
         a++;
         b++;
     }
-    return (unsigned char)to_lower(*a) - (unsigned char)to_lower(*b);
+    return (unsigned char)mu_scan_to_lower(*a) - (unsigned char)mu_scan_to_lower(*b);
 }
 
 int
@@ -432,7 +421,7 @@ mu_text_natural_cmp(const char *a, const char *b)
     const char *right = b;
 
     while (*left && *right) {
-        if (is_digit(*left) && is_digit(*right)) {
+        if (mu_scan_is_digit(*left) && mu_scan_is_digit(*right)) {
             size_t left_length;
             size_t right_length;
             int order;
@@ -454,17 +443,16 @@ mu_text_natural_cmp(const char *a, const char *b)
             }
             left += left_length;
             right += right_length;
-        } else if (to_lower(*left) != to_lower(*right)) {
+        } else if (mu_scan_to_lower(*left) != mu_scan_to_lower(*right)) {
             break;
         } else {
             left++;
             right++;
         }
     }
-    if (to_lower(*left) != to_lower(*right)) {
-        return (unsigned char)to_lower(*left) < (unsigned char)to_lower(*right)
-                   ? -1
-                   : 1;
+    if (mu_scan_to_lower(*left) != mu_scan_to_lower(*right)) {
+        return (unsigned char)mu_scan_to_lower(*left) < (unsigned char)mu_scan_to_lower(*right) ? -1
+                                                                                                : 1;
     }
     return strcmp(a, b);
 }
@@ -475,7 +463,7 @@ mu_text_is_id(const char *text)
     for (const char *c = text; *c; c++) {
         bool is_start = (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
                         *c == '_' || (unsigned char)*c >= 0x80;
-        bool is_inner = is_digit(*c) || *c == '-' || *c == '.';
+        bool is_inner = mu_scan_is_digit(*c) || *c == '-' || *c == '.';
 
         if (!is_start && (c == text || !is_inner)) {
             return false;

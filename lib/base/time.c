@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/panic.h"
+#include "base/scan.h"
 #include "base/text.h"
 
 enum {
@@ -85,20 +86,10 @@ mu_time_format(int64_t wall_ms, char ret_text[MU_TIME_SIZE])
 static int
 read_number(const char **at, unsigned digits, char after, int64_t *ret_value)
 {
-    int64_t value = 0;
+    int value;
 
-    for (unsigned i = 0; i < digits; i++) {
-        if (**at < '0' || **at > '9') {
-            return -EBADMSG;
-        }
-        value = value * 10 + (**at - '0');
-        (*at)++;
-    }
-    if (after != '\0') {
-        if (**at != after) {
-            return -EBADMSG;
-        }
-        (*at)++;
+    if (!mu_scan_digits(at, digits, &value) || (after != '\0' && *(*at)++ != after)) {
+        return -EBADMSG;
     }
     *ret_value = value;
     return 0;

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/scan.h"
 #include "base/text.h"
 #include "crm/grammar.h"
 
@@ -140,10 +141,7 @@ mu_grammar_option(const struct mu_word *word, const char *name)
         return NULL;
     }
     while (text < equals && *name) {
-        char c =
-            *text >= 'A' && *text <= 'Z' ? (char)(*text - 'A' + 'a') : *text;
-
-        if (c != *name) {
+        if (mu_scan_to_lower(*text) != *name) {
             return NULL;
         }
         text++;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/scan.h"
 #include "doc/doc_private.h"
 
 enum {
@@ -12,15 +13,6 @@ enum {
 };
 
 #define NAME_START "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_"
-
-static bool
-skip(const char **at, const char *token)
-{
-    bool is_next = strncmp(*at, token, strlen(token)) == 0;
-
-    *at += is_next ? strlen(token) : 0;
-    return is_next;
-}
 
 static bool
 name_parse(struct mu_arena *arena, const char **at, const char **ret_name)
@@ -37,10 +29,10 @@ test_parse(struct mu_arena *arena, const char **at, struct mu_doc_pattern_test *
 {
     const char *end;
 
-    if (!skip(at, "@") || !name_parse(arena, at, &test->attribute)) {
+    if (!mu_scan_skip(at, "@") || !name_parse(arena, at, &test->attribute)) {
         return false;
     }
-    if (!skip(at, "=") && !skip(at, " = ")) {
+    if (!mu_scan_skip(at, "=") && !mu_scan_skip(at, " = ")) {
         return true;
     }
     end = **at == '\'' || **at == '"' ? strchr(*at + 1, **at) : NULL;
@@ -57,11 +49,11 @@ step_parse(struct mu_arena *arena, const char **at, struct mu_doc_pattern_step *
 {
     bool is_alternative = false;
 
-    *step = (struct mu_doc_pattern_step){.is_descendant = skip(at, "/")};
-    if (!skip(at, "*") && !name_parse(arena, at, &step->name)) {
+    *step = (struct mu_doc_pattern_step){.is_descendant = mu_scan_skip(at, "/")};
+    if (!mu_scan_skip(at, "*") && !name_parse(arena, at, &step->name)) {
         return false;
     }
-    if (!skip(at, "[")) {
+    if (!mu_scan_skip(at, "[")) {
         return true;
     }
     do {
@@ -71,9 +63,9 @@ step_parse(struct mu_arena *arena, const char **at, struct mu_doc_pattern_step *
             return false;
         }
         *mu_vec_add(arena, &step->tests) = test;
-        is_alternative = skip(at, " or ");
-    } while (is_alternative || skip(at, " and "));
-    return skip(at, "]");
+        is_alternative = mu_scan_skip(at, " or ");
+    } while (is_alternative || mu_scan_skip(at, " and "));
+    return mu_scan_skip(at, "]");
 }
 
 bool
@@ -83,7 +75,7 @@ mu_doc_pattern_parse(struct mu_arena *arena, const char *xpath, struct mu_doc_pa
 
     *ret_pattern = (struct mu_doc_pattern){0};
     while (is_valid && *xpath) {
-        is_valid = ret_pattern->steps.count < STEPS_COUNT_MAX && skip(&xpath, "/") &&
+        is_valid = ret_pattern->steps.count < STEPS_COUNT_MAX && mu_scan_skip(&xpath, "/") &&
                    step_parse(arena, &xpath, mu_vec_add(arena, &ret_pattern->steps));
     }
     return is_valid;

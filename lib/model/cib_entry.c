@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/scan.h"
 #include "base/text.h"
 #include "doc/doc_query.h"
 #include "model/names.h"
@@ -17,12 +18,6 @@ static const char *
 attribute_get(const struct mu_doc_element *element, const char *name)
 {
     return mu_doc_get_or(element, name, "");
-}
-
-static bool
-has_prefix(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 static bool
@@ -111,7 +106,7 @@ pair_read(const struct mu_doc_element *pair)
         entry.kind = MU_CIB_ENTRY_OVERRIDE; /* That of a live drill. */
         entry.is_active = true;
     } else if (scope != MU_SCOPE_RESOURCE && !mu_option_find(scope, entry.name) &&
-               !has_prefix(entry.name, "job-queue-")) {
+               !mu_scan_has_prefix(entry.name, "job-queue-")) {
         entry.kind = MU_CIB_ENTRY_RECORD;
     }
     return entry;
@@ -176,10 +171,10 @@ constraint_read(struct mu_cib_entries *entries, const struct mu_doc_element *con
 
     if (!mu_doc_is(constraint, "rsc_location")) {
         entry.kind = MU_CIB_ENTRY_SETTING;
-    } else if (has_prefix(entry.name, "cli-")) {
+    } else if (mu_scan_has_prefix(entry.name, "cli-")) {
         entry.kind = MU_CIB_ENTRY_OVERRIDE;
         entry.is_active = true;
-    } else if (has_prefix(entry.name, DRBD_FENCE_PREFIX) || bans_promotion(constraint)) {
+    } else if (mu_scan_has_prefix(entry.name, DRBD_FENCE_PREFIX) || bans_promotion(constraint)) {
         entry.kind = MU_CIB_ENTRY_RECORD;
     } else {
         entry.kind = MU_CIB_ENTRY_LOCATION;
@@ -364,7 +359,7 @@ mu_cib_entry_has_agent_name(const struct mu_cib_entry *entry)
     const char *name = entry->name;
 
     return entry->kind == MU_CIB_ENTRY_RECORD &&
-           (has_prefix(name, DRBD_FENCE_PREFIX) || has_prefix(name, "hana_") ||
-            has_prefix(name, "lpa_") || has_prefix(name, "db2hadr_") ||
+           (mu_scan_has_prefix(name, DRBD_FENCE_PREFIX) || mu_scan_has_prefix(name, "hana_") ||
+            mu_scan_has_prefix(name, "lpa_") || mu_scan_has_prefix(name, "db2hadr_") ||
             strstr(name, "-data-status") || strstr(name, "_REPL_INFO"));
 }

@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
+#include "base/scan.h"
 #include "base/text.h"
 
 enum { DISTANCE_LENGTH_MAX = 64 }; /* Longer words are not compared. */
@@ -282,12 +283,6 @@ mu_names_is_among(const char *text, const char *words)
     return false;
 }
 
-static char
-to_lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
-}
-
 /* A part of a name: what stands between its dashes and underscores. */
 static bool
 part_is_secret(const char *part, size_t length, bool is_last)
@@ -306,7 +301,7 @@ part_is_secret(const char *part, size_t length, bool is_last)
         return false;
     }
     for (size_t i = 0; i < length; i++) {
-        word[i] = to_lower(part[i]);
+        word[i] = mu_scan_to_lower(part[i]);
     }
     word[length] = '\0';
     if (MU_ANY(one, harmless, MU_COUNT(harmless), strcmp(word, *one) == 0)) {
@@ -444,7 +439,7 @@ mu_names_distance(const char *a, const char *b, unsigned max)
 
         row[0] = i;
         for (unsigned k = 1; k <= b_length; k++) {
-            bool is_same = to_lower(a[i - 1]) == to_lower(b[k - 1]);
+            bool is_same = mu_scan_to_lower(a[i - 1]) == mu_scan_to_lower(b[k - 1]);
             unsigned best = above[k - 1] + !is_same;
 
             if (above[k] + 1 < best) {
@@ -453,9 +448,8 @@ mu_names_distance(const char *a, const char *b, unsigned max)
             if (row[k - 1] + 1 < best) {
                 best = row[k - 1] + 1;
             }
-            if (i > 1 && k > 1 && to_lower(a[i - 1]) == to_lower(b[k - 2]) &&
-                to_lower(a[i - 2]) == to_lower(b[k - 1]) &&
-                far[k - 2] + 1 < best) {
+            if (i > 1 && k > 1 && mu_scan_to_lower(a[i - 1]) == mu_scan_to_lower(b[k - 2]) &&
+                mu_scan_to_lower(a[i - 2]) == mu_scan_to_lower(b[k - 1]) && far[k - 2] + 1 < best) {
                 best = far[k - 2] + 1;
             }
             row[k] = best;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "base/scan.h"
 #include "base/text.h"
 #include "base/vec.h"
 
@@ -46,12 +47,6 @@ says_so(const char *value, const struct sign *sign)
            is_true == sign->is_set_when;
 }
 
-static bool
-has_start(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 /* Blocks come in the order in which they count: behind one that always holds
  * none has a say. */
 static void
@@ -70,15 +65,15 @@ blocks_read(struct list *list, const struct mu_config_blocks *blocks,
         }
         if (value && says_so(value, sign) &&
             (sign->kind != MU_OVERRIDE_DRILL ||
-             (block->id && has_start(block->id, "cli-drill-")))) {
+             (block->id && mu_scan_has_prefix(block->id, "cli-drill-")))) {
             item = mu_vec_add(list->arena, &list->items);
             *item = *about;
             item->kind = sign->kind;
             item->id = block->id;
             item->until_ms = mu_rule_end_ms(block->rule);
-            item->is_ours = block->id && has_start(block->id, "cli-") &&
-                            item->until_ms != INT64_MAX;
-            if (item->is_ours && has_start(block->id, "cli-restart-")) {
+            item->is_ours =
+                block->id && mu_scan_has_prefix(block->id, "cli-") && item->until_ms != INT64_MAX;
+            if (item->is_ours && mu_scan_has_prefix(block->id, "cli-restart-")) {
                 item->kind = MU_OVERRIDE_RESTART;
                 item->is_once = true;
             }
@@ -92,12 +87,12 @@ blocks_read(struct list *list, const struct mu_config_blocks *blocks,
 static void
 location_read(struct list *list, const struct mu_config_location *location)
 {
-    bool is_ban = has_start(location->id, "cli-ban-");
+    bool is_ban = mu_scan_has_prefix(location->id, "cli-ban-");
     const struct mu_config_location_rule *rule =
         location->rules_count == 1 ? &location->rules[0] : NULL;
     struct mu_override *item;
 
-    if ((!is_ban && !has_start(location->id, "cli-prefer-")) ||
+    if ((!is_ban && !mu_scan_has_prefix(location->id, "cli-prefer-")) ||
         location->resource == MU_CONFIG_NONE) {
         return;
     }
@@ -113,8 +108,8 @@ location_read(struct list *list, const struct mu_config_location *location)
     if (rule) {
         item->node = mu_rule_node(rule->rule);
         item->until_ms = mu_rule_end_ms(rule->rule);
-        item->is_once = item->node && !is_ban && rule->id &&
-                        has_start(rule->id, MU_OVERRIDE_ONCE);
+        item->is_once =
+            item->node && !is_ban && rule->id && mu_scan_has_prefix(rule->id, MU_OVERRIDE_ONCE);
         item->is_ours = item->is_once || item->until_ms != INT64_MAX;
     }
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/scan.h"
 #include "base/text.h"
 #include "base/time.h"
 
@@ -88,24 +89,6 @@ mu_rule_date_day(int64_t year, int64_t month, int64_t day)
            DAY_S;
 }
 
-static bool
-digits_read(const char **text, unsigned count, int *ret_value)
-{
-    int value = 0;
-
-    for (unsigned i = 0; i < count; i++) {
-        char c = (*text)[i];
-
-        if (c < '0' || c > '9') {
-            return false;
-        }
-        value = value * 10 + (c - '0');
-    }
-    *text += count;
-    *ret_value = value;
-    return true;
-}
-
 /* Reads year and month and day, year and day of the year, or year and week and
  * day of the week, each with or without dashes. */
 static int
@@ -118,7 +101,7 @@ day_parse(const char **text, int64_t *ret_days)
     unsigned digits = 0;
     bool has_dash;
 
-    if (!digits_read(&c, 4, &year) || year < 1) {
+    if (!mu_scan_digits(&c, 4, &year) || year < 1) {
         return -EBADMSG;
     }
     has_dash = *c == '-';
@@ -127,13 +110,12 @@ day_parse(const char **text, int64_t *ret_days)
         int week;
 
         c++;
-        if (!digits_read(&c, 2, &week) || week < 1 ||
-            week > weeks_in_year(year)) {
+        if (!mu_scan_digits(&c, 2, &week) || week < 1 || week > weeks_in_year(year)) {
             return -EBADMSG;
         }
         if (*c == '-' || (*c >= '1' && *c <= '7')) {
             c += *c == '-';
-            if (!digits_read(&c, 1, &day) || day < 1 || day > 7) {
+            if (!mu_scan_digits(&c, 1, &day) || day < 1 || day > 7) {
                 return -EBADMSG;
             }
         }
@@ -147,7 +129,7 @@ day_parse(const char **text, int64_t *ret_days)
         digits++;
     }
     if (digits == 3) {
-        (void)digits_read(&c, 3, &day);
+        (void)mu_scan_digits(&c, 3, &day);
         if (day < 1 || day > 365 + mu_time_is_leap_year(year)) {
             return -EBADMSG;
         }
@@ -155,12 +137,12 @@ day_parse(const char **text, int64_t *ret_days)
         *text = c;
         return 0;
     }
-    if (!digits_read(&c, 2, &month) || month < 1 || month > 12) {
+    if (!mu_scan_digits(&c, 2, &month) || month < 1 || month > 12) {
         return -EBADMSG;
     }
     if (has_dash ? *c == '-' : true) {
         c += has_dash;
-        if (!digits_read(&c, 2, &day)) {
+        if (!mu_scan_digits(&c, 2, &day)) {
             return -EBADMSG;
         }
     }
@@ -172,6 +154,14 @@ day_parse(const char **text, int64_t *ret_days)
     return 0;
 }
 
+/* Reads minutes or seconds, if they follow; the colon is optional. False if they are invalid. */
+static bool
+sixtieths_read(const char **at, int *value)
+{
+    return !(mu_scan_skip(at, ":") || mu_scan_is_digit(**at)) ||
+           (mu_scan_digits(at, 2, value) && *value <= 59);
+}
+
 static int
 time_parse(const char **text, int64_t *ret_s)
 {
@@ -180,20 +170,9 @@ time_parse(const char **text, int64_t *ret_s)
     int minute = 0;
     int second = 0;
 
-    if (!digits_read(&c, 2, &hour) || hour > 24) {
+    if (!mu_scan_digits(&c, 2, &hour) || hour > 24 || !sixtieths_read(&c, &minute) ||
+        !sixtieths_read(&c, &second)) {
         return -EBADMSG;
-    }
-    if (*c == ':' || (*c >= '0' && *c <= '9')) {
-        c += *c == ':';
-        if (!digits_read(&c, 2, &minute) || minute > 59) {
-            return -EBADMSG;
-        }
-        if (*c == ':' || (*c >= '0' && *c <= '9')) {
-            c += *c == ':';
-            if (!digits_read(&c, 2, &second) || second > 59) {
-                return -EBADMSG;
-            }
-        }
     }
     if (hour == 24 && (minute > 0 || second > 0)) {
         return -EBADMSG;
@@ -220,14 +199,8 @@ offset_parse(const char **text, int64_t *ret_s)
         return 0;
     }
     c++;
-    if (!digits_read(&c, 2, &hour) || hour > 23) {
+    if (!mu_scan_digits(&c, 2, &hour) || hour > 23 || !sixtieths_read(&c, &minute)) {
         return -EBADMSG;
-    }
-    if (*c == ':' || (*c >= '0' && *c <= '9')) {
-        c += *c == ':';
-        if (!digits_read(&c, 2, &minute) || minute > 59) {
-            return -EBADMSG;
-        }
     }
     *ret_s = (is_negative ? -1 : 1) * (hour * 3600 + minute * 60);
     *text = c;
@@ -251,23 +224,17 @@ mu_rule_date_parse_offset(const char *text, int64_t *ret_s, bool *ret_is_wall,
     int64_t offset_s = 0;
     bool is_wall = false;
 
-    while (*text == ' ') {
-        text++;
-    }
+    text += strspn(text, " ");
     if (day_parse(&text, &days) < 0) {
         return -EBADMSG;
     }
     if (*text == 'T' || *text == ' ') {
-        while (*text == 'T' || *text == ' ') {
-            text++;
-        }
+        text += strspn(text, "T ");
         is_wall = *text;
         if (is_wall && time_parse(&text, &time_s) < 0) {
             return -EBADMSG;
         }
-        while (*text == ' ') {
-            text++;
-        }
+        text += strspn(text, " ");
         is_wall = is_wall && !*text;
         if (offset_parse(&text, &offset_s) < 0) {
             return -EBADMSG;
@@ -275,9 +242,7 @@ mu_rule_date_parse_offset(const char *text, int64_t *ret_s, bool *ret_is_wall,
     } else if (*text == 'Z') {
         text++;
     }
-    while (*text == ' ') {
-        text++;
-    }
+    text += strspn(text, " ");
     if (*text) {
         return -EBADMSG;
     }
