@@ -17,6 +17,7 @@
 #include "base/heap.h"
 #include "base/text.h"
 #include "model/agent_env.h"
+#include "sys/file_io.h"
 
 enum {
     STOP_ROUNDS_COUNT_MAX = 8,
@@ -51,24 +52,9 @@ static ssize_t
 file_read(pid_t pid, const char *name, char *buffer, size_t size)
 {
     char path[64];
-    size_t filled = 0;
-    int fd;
 
     (void)mu_text_format(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return -errno;
-    }
-    while (filled < size) {
-        ssize_t got = read(fd, buffer + filled, size - filled);
-
-        if (got <= 0) {
-            break;
-        }
-        filled += (size_t)got;
-    }
-    (void)close(fd);
-    return (ssize_t)filled;
+    return mu_file_read(path, 0, buffer, size);
 }
 
 /* Fields of /proc/PID/stat are counted after the name, which may hold any

@@ -20,6 +20,7 @@
 #include "sys/agent.h"
 #include "daemon/services/host_facts.h"
 #include "daemon/services/host_guard.h"
+#include "sys/file_io.h"
 
 enum { PATH_SIZE = 512, LINKS_COUNT_MAX = 8 };
 
@@ -82,21 +83,12 @@ static json_t *
 file_number(const char *interface, const char *name)
 {
     char path[PATH_SIZE];
-    long number = -1;
-    FILE *file;
+    char text[32] = "";
+    long number = mu_text_format(path, sizeof(path), "/sys/class/net/%s/%s", interface, name) &&
+                          mu_file_read(path, 0, text, sizeof(text) - 1) > 0
+                      ? strtol(text, NULL, 10)
+                      : -1;
 
-    if (!mu_text_format(path, sizeof(path), "/sys/class/net/%s/%s", interface,
-                        name)) {
-        return json_null();
-    }
-    file = fopen(path, "re");
-    if (!file) {
-        return json_null();
-    }
-    if (fscanf(file, "%ld", &number) != 1) {
-        number = -1;
-    }
-    (void)fclose(file);
     return number < 0 ? json_null() : json_integer((json_int_t)number);
 }
 
