@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/array.h"
 #include "base/digest.h"
 #include "base/encoding.h"
 #include "base/errbuf.h"
@@ -260,6 +261,35 @@ START_TEST(map_keeps_a_value_for_each_key)
 }
 END_TEST
 
+START_TEST(array_searches_return_the_first_match)
+{
+    const int items[] = {1, 3, 3, 7};
+    size_t count = MU_COUNT(items);
+
+    ck_assert_ptr_eq(MU_FIND(item, items, count, *item == 3), &items[1]);
+    ck_assert_ptr_null(MU_FIND(item, items, count, *item == 2));
+    for (count = 0; count <= MU_COUNT(items); count++) {
+        for (int key = 0; key < 9; key++) {
+            ck_assert_uint_eq(MU_LOWER_BOUND(item, items, count, *item < key),
+                              MU_FIND_INDEX(item, items, count, count, *item >= key));
+        }
+    }
+}
+END_TEST
+
+START_TEST(array_filter_and_insertion_sort_are_stable)
+{
+    int items[] = {21, 12, -1, 20, 11};
+    const int expected[] = {12, 11, 21, 20};
+    size_t count = MU_COUNT(items);
+
+    MU_KEEP_IF(item, items, count, *item > 0);
+    MU_INSERTION_SORT(left, right, items, count, left / 10 > right / 10);
+    ck_assert_uint_eq(count, MU_COUNT(expected));
+    ck_assert_int_eq(memcmp(items, expected, sizeof(expected)), 0);
+}
+END_TEST
+
 /* A seed is a promise: the sequence belongs to it for ever. */
 START_TEST(seeds_repeat)
 {
@@ -396,6 +426,8 @@ main(void)
     tcase_add_test(tcase, vec_gives_zeroed_elements_also_after_shrinking);
     tcase_add_test(tcase, index_finds_each_name_once);
     tcase_add_test(tcase, map_keeps_a_value_for_each_key);
+    tcase_add_test(tcase, array_searches_return_the_first_match);
+    tcase_add_test(tcase, array_filter_and_insertion_sort_are_stable);
     tcase_add_test(tcase, scores_are_read_as_documented);
     tcase_add_test(tcase, durations_are_read_strictly);
     tcase_add_test(tcase, names_sort_with_their_numbers);

@@ -9,6 +9,7 @@
 #include "api/request.h"
 #include "api/request_cost.h"
 #include "api/schedule_change.h"
+#include "base/array.h"
 #include "base/field.h"
 #include "base/heap.h"
 #include "base/panic.h"
@@ -596,10 +597,8 @@ mu_api_wait(struct mu_api *api, uint64_t client, uint64_t request)
 bool
 mu_api_subscribe(struct mu_api *api, uint64_t client)
 {
-    for (uint32_t i = 0; i < api->subscribers_count; i++) {
-        if (api->subscribers[i] == client) {
-            return true;
-        }
+    if (MU_ANY(subscriber, api->subscribers, api->subscribers_count, *subscriber == client)) {
+        return true;
     }
     if (api->subscribers_count == WAITERS_COUNT_MAX ||
         !MU_HEAP_RESERVE(api->subscribers, api->subscribers_count, api->subscribers_capacity)) {

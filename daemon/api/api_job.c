@@ -9,6 +9,7 @@
 #include "api/procedure_request.h"
 #include "api/schedule_remote.h"
 #include "api/update_request.h"
+#include "base/array.h"
 #include "base/field.h"
 #include "base/text.h"
 #include "daemon/api/api_job_find.h"
@@ -99,12 +100,8 @@ names_unknown_job(struct mu_api *api, const struct mu_api_call *call,
     if (!view || view->is_open || view->is_reader || call->credentials->is_job_only) {
         return false;
     }
-    for (uint32_t i = 0; i < entry->job.after_count; i++) {
-        if (is_unknown(api, call, entry->job.after[i])) {
-            return true;
-        }
-    }
-    return entry->type == MU_JOB_ENTRY_WORD && is_unknown(api, call, entry->id);
+    return MU_ANY(item, entry->job.after, entry->job.after_count, is_unknown(api, call, *item)) ||
+           (entry->type == MU_JOB_ENTRY_WORD && is_unknown(api, call, entry->id));
 }
 
 static bool

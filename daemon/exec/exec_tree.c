@@ -127,7 +127,7 @@ scan_read(struct scan *scan, uint64_t ticks_min)
             continue;
         }
         if (!MU_HEAP_RESERVE(scan->processes, scan->count, scan->capacity)) {
-            break;
+            break; /* Those that we have can still be ended. */
         }
         if (process_read((pid_t)pid, &scan->processes[scan->count]) &&
             !scan->processes[scan->count].is_kernel &&

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/field.h"
 #include "base/limits.h"
 #include "base/text.h"
@@ -361,11 +362,8 @@ form_check_names(struct form *form)
 
     json_object_foreach(form->json, name, value)
     {
-        bool is_known = false;
+        bool is_known = MU_ANY(item, names, MU_COUNT(names), strcmp(*item, name) == 0);
 
-        for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-            is_known = is_known || strcmp(names[i], name) == 0;
-        }
         if (!is_known) {
             form_refuse(form,
                         "unknown job field \"%.64s\"; the client might "

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "crm/apply.h"
@@ -496,12 +497,7 @@ is_named(const struct mu_doc_element *object, const char *const *names,
 {
     const char *name = mu_kinds_name_of(object);
 
-    for (size_t i = 0; name && i < count; i++) {
-        if (strcmp(names[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return name && MU_ANY(item, names, count, strcmp(*item, name) == 0);
 }
 
 /* Refuses to delete what another object, not deleted along, cannot do

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "crm/grammar.h"
 
@@ -353,6 +354,8 @@ score_parse(struct mu_grammar *grammar, struct mu_doc_element *constraint, const
         return mu_grammar_expected(grammar, expected, NULL);
     }
     if (!score) {
+        /* Other shells take it for the name of an attribute, which no schema
+         * of today allows and which has no effect. */
         return mu_report_error(grammar->report, MU_CODE_VALUE, word,
                                "invalid score \"%.80s\": expected an integer, inf or -inf", text);
     }
@@ -429,12 +432,9 @@ references_parse(struct mu_grammar *grammar, struct mu_doc_element *constraint,
                  struct references *references, const char *const *simple)
 {
     size_t count = mu_doc_is(constraint, "rsc_ticket") ? 1 : 2;
-    bool is_marked = false;
+    bool is_marked = MU_ANY(item, grammar->statement->words, grammar->statement->words_count,
+                            strcmp(item->text, "_rsc_set_") == 0);
 
-    for (size_t i = 0; i < grammar->statement->words_count; i++) {
-        is_marked |=
-            strcmp(grammar->statement->words[i].text, "_rsc_set_") == 0;
-    }
     if (references->count != count || is_marked ||
         is_bracket(&references->words[0], "()[]{}")) {
         return sets_parse(grammar, constraint, references);

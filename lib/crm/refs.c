@@ -178,6 +178,7 @@ references_replace(struct mu_doc_element *object, const char *from,
 static bool
 is_pair(const struct mu_doc_element *const sets[2])
 {
+    /* Members of an unordered set do not depend on each other. */
     return sets[0] != sets[1] || !mu_doc_has(sets[0], "sequential", "false");
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/name_ranges.h"
 #include "base/text.h"
 #include "base/value.h"
@@ -118,11 +119,8 @@ guest_check(const struct mu_config_resource *resource, struct mu_report *report)
 
         for (uint32_t k = 0; k < block->pairs_count; k++) {
             const char *name = block->pairs[k].name;
-            bool is_option = false;
+            bool is_option = MU_ANY(option, options, MU_COUNT(options), strcmp(name, *option) == 0);
 
-            for (size_t n = 0; n < sizeof(options) / sizeof(options[0]); n++) {
-                is_option |= strcmp(name, options[n]) == 0;
-            }
             if (!is_option && strcmp(name, "remote-node") != 0) {
                 continue;
             }
@@ -183,11 +181,9 @@ quorum_option_check(const struct mu_config *config, struct mu_report *report)
 {
     const struct mu_option *option =
         mu_option_find(MU_SCOPE_CLUSTER, "fence-remote-without-quorum");
-    bool has_remote = false;
+    bool has_remote = MU_ANY(node, config->nodes, config->nodes_count,
+                             node->remote_kind == MU_REMOTE_KIND_REMOTE);
 
-    for (uint32_t i = 0; i < config->nodes_count; i++) {
-        has_remote |= config->nodes[i].remote_kind == MU_REMOTE_KIND_REMOTE;
-    }
     for (uint32_t i = 0; has_remote && i < config->properties.count; i++) {
         const struct mu_config_block *block = &config->properties.blocks[i];
         const char *value = mu_pair_find(block->pairs, block->pairs_count, option->name);

@@ -612,12 +612,9 @@ is_common_parameter(const char *name)
 static bool
 is_parameter(const struct mu_verify_agent *agent, const char *name)
 {
-    for (size_t i = 0; i < agent->parameters_count; i++) {
-        if (strcmp(agent->parameters[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return is_common_parameter(name);
+    return MU_ANY(parameter, agent->parameters, agent->parameters_count,
+                  strcmp(parameter->name, name) == 0) ||
+           is_common_parameter(name);
 }
 
 static void
@@ -655,10 +652,8 @@ asked_action_check(struct verify *verify, const struct mu_verify_agent *agent,
         strcmp(name + length - 7, "_action") != 0 || agent->actions_count == 0) {
         return;
     }
-    for (size_t i = 0; i < agent->actions_count; i++) {
-        if (strcmp(agent->actions[i].name, value) == 0) {
-            return;
-        }
+    if (MU_ANY(item, agent->actions, agent->actions_count, strcmp(item->name, value) == 0)) {
+        return;
     }
     mu_report_warning(verify->report, NULL, id,
                       "fence device \"%.80s\": %.80s=%.80s: the agent does not "

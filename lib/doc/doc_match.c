@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "doc/doc_match.h"
 
+#include "base/array.h"
+#include "base/text.h"
 #include "doc/doc_private.h"
 
 static bool
@@ -34,13 +36,9 @@ bool
 mu_doc_match_attributes(const struct mu_doc_element *a,
                         const struct mu_doc_element *b)
 {
-    for (unsigned i = 0; i < a->attributes_count; i++) {
-        if (!mu_text_equal_or_null(a->attributes[i].value,
-                                   mu_doc_get(b, a->attributes[i].name))) {
-            return false;
-        }
-    }
-    return a->attributes_count == b->attributes_count;
+    return !MU_ANY(attribute, a->attributes, a->attributes_count,
+                   !mu_text_equal_or_null(attribute->value, mu_doc_get(b, attribute->name))) &&
+           a->attributes_count == b->attributes_count;
 }
 
 /* Depth is bounded by the parser. */

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "explain/why.h"
@@ -183,12 +184,7 @@ is_failure_told(const struct mu_why *why, const struct mu_plan_reason *reason)
     struct mu_why_reasons reasons;
 
     mu_why_list(why, reason->instance, reason->node, &reasons);
-    for (uint32_t i = 0; i < reasons.count; i++) {
-        if (reasons.items[i]->op) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(item, reasons.items, reasons.count, (*item)->op);
 }
 
 const struct mu_status_op *

@@ -51,21 +51,9 @@ mu_job_row_change(const struct mu_jobs *jobs, uint64_t id)
 static struct mu_job_run *
 run_get(const struct mu_jobs *jobs, uint64_t number)
 {
-    uint32_t low = 0;
-    uint32_t high = jobs->runs_count;
+    uint32_t at = MU_LOWER_BOUND(run, jobs->runs, jobs->runs_count, run->number < number);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (jobs->runs[middle].number < number) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low < jobs->runs_count && jobs->runs[low].number == number
-               ? &jobs->runs[low]
-               : NULL;
+    return at < jobs->runs_count && jobs->runs[at].number == number ? &jobs->runs[at] : NULL;
 }
 
 const struct mu_job_run *

@@ -3,30 +3,20 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 
 /* The first range that ends behind 'part' or at it. */
 static uint32_t
 range_find(const struct mu_job_ranges *ranges, uint32_t part)
 {
-    uint32_t low = 0;
-    uint32_t high = ranges->count;
+    uint32_t count = ranges->count;
 
     /* A merge and a selection only append. */
-    if (high > 0 && ranges->items[high - 1].first + ranges->items[high - 1].count <= part) {
-        return high;
+    if (count > 0 && ranges->items[count - 1].first + ranges->items[count - 1].count <= part) {
+        return count;
     }
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        const struct mu_job_range *at = &ranges->items[middle];
-
-        if (at->first + at->count <= part) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return MU_LOWER_BOUND(range, ranges->items, count, range->first + range->count <= part);
 }
 
 static void

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/value.h"
 
@@ -37,12 +38,9 @@ is_inherited(const char *variable)
         "MUSTER_OPERATION_ID=",
     };
 
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
-        if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0) {
-            return false;
-        }
-    }
-    return strchr(variable, '=') != NULL;
+    return !MU_ANY(prefix, prefixes, MU_COUNT(prefixes),
+                   strncmp(variable, *prefix, strlen(*prefix)) == 0) &&
+           strchr(variable, '=') != NULL;
 }
 
 /* Agents and tools know these under two prefixes. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/ability.h"
@@ -341,10 +342,8 @@ location_is_of(const struct mu_config_location *location, uint32_t resource)
     if (location->resource == resource) {
         return true;
     }
-    for (uint32_t i = 0; i < location->matches_count; i++) {
-        if (location->matches[i].resource == resource) {
-            return true;
-        }
+    if (MU_ANY(match, location->matches, location->matches_count, match->resource == resource)) {
+        return true;
     }
     for (uint32_t i = 0; i < location->sets_count; i++) {
         const struct mu_config_set *set = &location->sets[i];

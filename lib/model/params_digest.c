@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "doc/doc.h"
@@ -145,13 +146,8 @@ mu_params_digest_nonprivate(const struct mu_params *params,
 static bool
 has_hidden(const struct mu_params *params, const char *names)
 {
-    for (uint32_t i = 0; names && i < params->params_count; i++) {
-        if (mu_names_is_hidden(params->params[i].value) &&
-            is_listed(params->params[i].name, names)) {
-            return true;
-        }
-    }
-    return false;
+    return names && MU_ANY(param, params->params, params->params_count,
+                           mu_names_is_hidden(param->value) && is_listed(param->name, names));
 }
 
 /* Some versions recorded the timeout of a recurring operation here, others did

@@ -21,10 +21,8 @@ is_free_name(const char *name)
     static const char *const taken[] = {"id", "granted", "standby",
                                         "last-granted"};
 
-    for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
-        if (strcmp(name, taken[i]) == 0) {
-            return false;
-        }
+    if (MU_ANY(item, taken, MU_COUNT(taken), strcmp(name, *item) == 0)) {
+        return false;
     }
     return mu_text_is_id(name) && !strchr(name, ':') &&
            strlen(name) < MU_NAME_SIZE_MAX;

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 
 int
@@ -15,11 +16,9 @@ mu_unit_name_make(const char *name, char *buffer, size_t size)
         ".target",  ".swap",   ".slice", ".scope", ".automount",
     };
     const char *dot = strrchr(name, '.');
-    bool has_suffix = false;
+    bool has_suffix =
+        MU_ANY(suffix, suffixes, MU_COUNT(suffixes), (dot && strcmp(dot, *suffix) == 0));
 
-    for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++) {
-        has_suffix = has_suffix || (dot && strcmp(dot, suffixes[i]) == 0);
-    }
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') ||
         !mu_text_format(buffer, size, "%s%s", name,
                         has_suffix ? "" : ".service")) {

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "node/core_private.h"
@@ -413,14 +414,10 @@ has_work(const struct mu_state *state)
             return true;
         }
     }
-    for (uint32_t i = 0; state->config && i < state->actions_count; i++) {
-        if (state->remotes_count == 0 ||
-            (state->actions[i].run != MU_RUN_DONE &&
-             !mu_remotes_is_retried(state, state->actions[i].op.resource))) {
-            return true;
-        }
-    }
-    return false;
+    return state->config && MU_ANY(action, state->actions, state->actions_count,
+                                   state->remotes_count == 0 ||
+                                       (action->run != MU_RUN_DONE &&
+                                        !mu_remotes_is_retried(state, action->op.resource)));
 }
 
 bool

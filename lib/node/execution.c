@@ -586,12 +586,9 @@ is_work(const struct mu_core *core, uint64_t op_id)
 bool
 mu_execution_has_waiting_work(const struct mu_core *core)
 {
-    for (size_t i = 0; i < core->execution.local.deferred.count; i++) {
-        if (is_work(core, core->execution.local.deferred.items[i])) {
-            return true;
-        }
-    }
-    return core->execution.local.arrivals.count > 0;
+    return MU_ANY(item, core->execution.local.deferred.items, core->execution.local.deferred.count,
+                  is_work(core, *item)) ||
+           core->execution.local.arrivals.count > 0;
 }
 
 void

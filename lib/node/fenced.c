@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "node/core_private.h"
@@ -95,10 +96,8 @@ active_add(struct mu_core *core, const char *resource)
 {
     struct mu_core_fenced *fenced = &core->execution.fenced;
 
-    for (size_t i = 0; i < fenced->active.count; i++) {
-        if (strcmp(fenced->active.items[i], resource) == 0) {
-            return;
-        }
+    if (MU_ANY(item, fenced->active.items, fenced->active.count, strcmp(*item, resource) == 0)) {
+        return;
     }
     *mu_vec_add(&core->boot_arena, &fenced->active) = mu_arena_strdup(&core->boot_arena, resource);
 }

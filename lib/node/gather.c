@@ -310,13 +310,10 @@ is_newest_here(const struct mu_core *core)
         return false; /* So few could change nothing, and know of no change. */
     }
     for (uint32_t i = 0; i < promise->body.promised_count; i++) {
-        bool is_here = false;
+        bool is_here =
+            MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                   hello->node_id == promise->body.promised_ids[i] && !hello->body.is_damaged);
 
-        for (uint32_t k = 0; k < core->membership.hellos_count; k++) {
-            is_here |= core->membership.hellos[k].node_id ==
-                           promise->body.promised_ids[i] &&
-                       !core->membership.hellos[k].body.is_damaged;
-        }
         if (!is_here) {
             return false;
         }

@@ -16,12 +16,8 @@ is_known(const struct mu_core *core, const char *resource)
     const struct mu_state_node_history *history =
         mu_state_node_history(&core->state, core->node_id);
 
-    for (uint32_t i = 0; i < history->count; i++) {
-        if (strcmp(history->rows[i].op.resource, resource) == 0) {
-            return true;
-        }
-    }
-    return mu_agents_find_pending(core, &core->execution.local, resource) != NULL;
+    return MU_ANY(row, history->rows, history->count, strcmp(row->op.resource, resource) == 0) ||
+           mu_agents_find_pending(core, &core->execution.local, resource) != NULL;
 }
 
 static struct mu_core_param_cache *

@@ -73,10 +73,8 @@ binding_remove(struct mu_runs *runs, uint64_t number)
 static bool
 stop_record(struct mu_runs *runs, uint64_t number)
 {
-    for (size_t i = 0; i < runs->stops.count; i++) {
-        if (runs->stops.items[i] == number) {
-            return false;
-        }
+    if (MU_ANY(stop, runs->stops.items, runs->stops.count, *stop == number)) {
+        return false;
     }
     *mu_vec_add(runs->arena, &runs->stops) = number;
     return true;

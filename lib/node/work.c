@@ -8,6 +8,7 @@
 #include "model/config_bundle.h"
 #include "model/lookup.h"
 #include "model/params.h"
+#include "replica/evidence.h"
 #include "replica/safety.h"
 
 /* A connection needs no fencing of its executor before it starts elsewhere. */
@@ -84,29 +85,27 @@ history_assess(const struct mu_state *state, const struct mu_state_node *node)
     return work;
 }
 
+/* Compares the start of 'resource' with "ID:". */
+static int
+instance_compare(const char *resource, const char *id, size_t length)
+{
+    int order = strncmp(resource, id, length);
+
+    return order != 0 ? order : (unsigned char)resource[length] - ':';
+}
+
 /* The rows are sorted, so those of the instances "ID:N" are found by bisection too. */
 static bool
 has_history(const struct mu_state *state, uint32_t node_id, const char *id)
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
     size_t length = strlen(id);
+    uint32_t at = MU_LOWER_BOUND(row, history->rows, history->count,
+                                 instance_compare(row->op.resource, id, length) < 0);
 
-    for (uint32_t low = 0, high = history->count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        const char *resource = history->rows[middle].op.resource;
-        int order = strncmp(resource, id, length);
-
-        order = order != 0 ? order : (unsigned char)resource[length] - ':';
-        if (order == 0) {
-            return true;
-        }
-        if (order < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return mu_evidence_find_last(state, node_id, id) != NULL;
+    return (at < history->count &&
+            instance_compare(history->rows[at].op.resource, id, length) == 0) ||
+           mu_evidence_find_last(state, node_id, id) != NULL;
 }
 
 /* Only the scheduler knows where resource-discovery allows a probe. */

@@ -35,10 +35,8 @@ bool
 mu_apply_is_unlisted(const struct mu_state_node *node, const struct mu_body_node *nodelist,
                      uint32_t count)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        if (nodelist[i].id == node->id) {
-            return false;
-        }
+    if (MU_ANY(item, nodelist, count, item->id == node->id)) {
+        return false;
     }
     return mu_state_is_voter(node) &&
            (node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_UNKNOWN);

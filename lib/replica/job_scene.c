@@ -267,11 +267,8 @@ rooms_make(const struct making *making, const struct mu_state_node *node,
             const char *value = mu_config_lookup(blocks, name, &making->input, NULL);
             struct mu_job_room *room;
             int32_t amount;
-            bool is_known = false;
+            bool is_known = MU_ANY(item, rooms.items, rooms.count, strcmp(item->name, name) == 0);
 
-            for (size_t m = 0; m < rooms.count; m++) {
-                is_known |= strcmp(rooms.items[m].name, name) == 0;
-            }
             if (is_known || !value || mu_text_parse_score(value, &amount) < 0) {
                 continue;
             }
@@ -605,12 +602,8 @@ do_services_matter(const struct mu_state *state)
             return true;
         }
     }
-    for (uint32_t i = 0; i < state->jobs.jobs_count; i++) {
-        if (state->jobs.jobs[i].ended_ms == 0 && *state->jobs.jobs[i].resource) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(job, state->jobs.jobs, state->jobs.jobs_count,
+                  job->ended_ms == 0 && *job->resource);
 }
 
 /* The loss of another task on its node would take an abandoned command out of the table too. */

@@ -677,14 +677,9 @@ start_is_safe(const struct mu_state *state,
         return true; /* The remote node itself cuts off the former executor. */
     }
     subject = subject_make(state, action->op.resource);
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-
-        if (node_objects(state, node, &subject, node->id != action->node_id, err)) {
-            return false;
-        }
-    }
-    return !is_clone_full(state, action, &subject, err);
+    return !MU_ANY(node, state->nodes, state->nodes_count,
+                   node_objects(state, node, &subject, node->id != action->node_id, err)) &&
+           !is_clone_full(state, action, &subject, err);
 }
 
 bool

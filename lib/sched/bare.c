@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/bare.h"
 
+#include "base/array.h"
 #include "sched/bundle.h"
 #include "sched/change.h"
 #include "sched/clone.h"
@@ -31,11 +32,8 @@ options_now(struct mu_sched *sched)
 {
     const struct mu_config_blocks *properties = &sched->config->properties;
     struct mu_config_options *options;
-    bool has_rule = false;
+    bool has_rule = MU_ANY(block, properties->blocks, properties->count, block->rule);
 
-    for (uint32_t i = 0; i < properties->count; i++) {
-        has_rule = has_rule || properties->blocks[i].rule;
-    }
     if (!has_rule) {
         return &sched->config->options;
     }

@@ -512,13 +512,8 @@ has_newer_op(const struct move *move, uint32_t node,
             ? NULL
             : mu_history_find(move->sched->nodes[node].status, move->resource);
 
-    for (uint32_t i = 0; known && i < known->ops_count; i++) {
-        if (is_change(&known->ops[i]) &&
-            is_newer(&known->ops[i], since, is_same_node)) {
-            return true;
-        }
-    }
-    return false;
+    return known && MU_ANY(op, known->ops, known->ops_count,
+                           is_change(op) && is_newer(op, since, is_same_node));
 }
 
 enum { RC_OK = 0, RC_NOT_RUNNING = 7, RC_UNKNOWN = 193 };
@@ -560,14 +555,9 @@ has_newer_state(const struct move *move, uint32_t node,
         node == MU_STATE_NONE
             ? NULL
             : mu_history_find(move->sched->nodes[node].status, move->resource);
-    for (uint32_t i = 0; known && i < known->ops_count; i++) {
-        if (known->ops[i].task == MU_OP_TASK_MONITOR &&
-            known->ops[i].rc == RC_NOT_RUNNING &&
-            is_newer(&known->ops[i], since, is_same_node)) {
-            return true;
-        }
-    }
-    return false;
+    return known && MU_ANY(op, known->ops, known->ops_count,
+                           op->task == MU_OP_TASK_MONITOR && op->rc == RC_NOT_RUNNING &&
+                               is_newer(op, since, is_same_node));
 }
 
 static void
@@ -705,12 +695,7 @@ is_unknown_on(const struct move *move, uint32_t node)
             ? NULL
             : mu_history_find(move->sched->nodes[node].status, move->resource);
 
-    for (uint32_t i = 0; known && i < known->ops_count; i++) {
-        if (known->ops[i].rc != RC_UNKNOWN) {
-            return false;
-        }
-    }
-    return true;
+    return !known || MU_ALL(op, known->ops, known->ops_count, op->rc == RC_UNKNOWN);
 }
 
 /* Conclusions from a migrate_to that worked. */

@@ -51,12 +51,7 @@ has_failed(const struct mu_sched_resource *resource)
     if (resource->is_failed) {
         return true;
     }
-    for (uint32_t i = 0; i < resource->children_count; i++) {
-        if (resource->children[i]->is_failed) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(child, resource->children, resource->children_count, (*child)->is_failed);
 }
 
 static int

@@ -165,7 +165,6 @@ health_apply(struct mu_sched *sched)
         const char *detail;
         int32_t score = node_sum(sched, i, &palette, &worst);
 
-        sched->nodes[i].health = score;
         sched->nodes[i].is_unhealthy = worst && score < 0;
         if (score == 0) {
             continue;

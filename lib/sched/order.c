@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/names.h"
 #include "sched/action.h"
 #include "sched/setup.h"
 
@@ -20,21 +21,6 @@ struct origin {
     enum mu_order_kind kind;
     enum symmetry symmetry;
 };
-
-static enum mu_order_kind
-kind_of(const struct origin *origin, const struct mu_config_set *set)
-{
-    if (set->kind && mu_text_casecmp(set->kind, "Optional") == 0) {
-        return MU_ORDER_OPTIONAL;
-    }
-    if (set->kind && mu_text_casecmp(set->kind, "Serialize") == 0) {
-        return MU_ORDER_SERIALIZE;
-    }
-    if (set->kind && mu_text_casecmp(set->kind, "Mandatory") == 0) {
-        return MU_ORDER_MANDATORY;
-    }
-    return origin->kind;
-}
 
 static enum mu_verb
 verb_parse(const char *action, enum mu_verb standard)
@@ -123,20 +109,6 @@ kind_flags(enum mu_order_kind kind, enum mu_verb first, enum symmetry symmetry)
     return flags;
 }
 
-static void
-set_chain(const struct origin *origin, const struct mu_config_set *set,
-          enum mu_verb verb, uint32_t flags)
-{
-    for (uint32_t i = 1; i < set->resources_count; i++) {
-        struct mu_order_end first = {
-            origin->sched->named[set->resources[i - 1]], verb};
-        struct mu_order_end then = {origin->sched->named[set->resources[i]],
-                                    verb};
-
-        pair_add(origin, first, then, flags);
-    }
-}
-
 static enum mu_verb
 verb_inverse(enum mu_verb verb)
 {
@@ -150,10 +122,19 @@ verb_inverse(enum mu_verb verb)
     return inverse[verb];
 }
 
+static struct mu_order_end
+member_end(const struct origin *origin, const struct mu_config_set *set, uint32_t at,
+           enum mu_verb verb)
+{
+    return mu_order_end(origin->sched->named[set->resources[at]], verb);
+}
+
 static void
 set_read(const struct origin *origin, const struct mu_config_set *set)
 {
-    enum mu_order_kind kind = kind_of(origin, set);
+    enum mu_order_kind own;
+    enum mu_order_kind kind =
+        set->kind && mu_names_parse_order_kind(set->kind, &own) ? own : origin->kind;
     enum mu_verb verb = verb_parse(set->action, MU_VERB_START);
     enum symmetry symmetry =
         kind == MU_ORDER_SERIALIZE ? SYMMETRY_ONE_WAY : origin->symmetry;
@@ -167,12 +148,8 @@ set_read(const struct origin *origin, const struct mu_config_set *set)
     if (kind == MU_ORDER_SERIALIZE) {
         for (uint32_t i = 0; i < set->resources_count; i++) {
             for (uint32_t j = i + 1; j < set->resources_count; j++) {
-                struct mu_order_end first = {
-                    origin->sched->named[set->resources[i]], verb};
-                struct mu_order_end then = {
-                    origin->sched->named[set->resources[j]], verb};
-
-                pair_add(origin, first, then, kind_flags(kind, verb, symmetry));
+                pair_add(origin, member_end(origin, set, i, verb), member_end(origin, set, j, verb),
+                         kind_flags(kind, verb, symmetry));
             }
         }
         return;
@@ -180,16 +157,14 @@ set_read(const struct origin *origin, const struct mu_config_set *set)
     if (!set->is_sequential) {
         return;
     }
-    set_chain(origin, set, verb, kind_flags(kind, verb, symmetry));
+    for (uint32_t i = 1; i < set->resources_count; i++) {
+        pair_add(origin, member_end(origin, set, i - 1, verb), member_end(origin, set, i, verb),
+                 kind_flags(kind, verb, symmetry));
+    }
     if (symmetry == SYMMETRY_BOTH) {
         verb = verb_inverse(verb);
         for (uint32_t i = 1; i < set->resources_count; i++) {
-            struct mu_order_end first = {
-                origin->sched->named[set->resources[i]], verb};
-            struct mu_order_end then = {
-                origin->sched->named[set->resources[i - 1]], verb};
-
-            pair_add(origin, first, then,
+            pair_add(origin, member_end(origin, set, i, verb), member_end(origin, set, i - 1, verb),
                      kind_flags(kind, verb, SYMMETRY_INVERSE));
         }
     }
@@ -267,12 +242,8 @@ sets_join(const struct origin *origin, const struct mu_config_set *first,
             if (then->says_sequential && j != then_end) {
                 continue;
             }
-            pair_add(origin,
-                     (struct mu_order_end){
-                         origin->sched->named[first->resources[i]], verbs[0]},
-                     (struct mu_order_end){
-                         origin->sched->named[then->resources[j]], verbs[1]},
-                     flags);
+            pair_add(origin, member_end(origin, first, i, verbs[0]),
+                     member_end(origin, then, j, verbs[1]), flags);
         }
     }
 }

@@ -328,10 +328,8 @@ promotion_own_set(struct mu_sched *sched, struct mu_sched_resource *instance)
 static bool
 stays_promoted(const struct mu_sched_resource *instance)
 {
-    for (uint32_t i = 0; i < instance->children_count; i++) {
-        if (stays_promoted(instance->children[i])) {
-            return true;
-        }
+    if (MU_ANY(child, instance->children, instance->children_count, stays_promoted(*child))) {
+        return true;
     }
     return instance->children_count == 0 && !instance->is_managed &&
            instance->role == MU_ROLE_PROMOTED;

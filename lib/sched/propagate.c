@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/propagate.h"
 
+#include "base/array.h"
 #include "sched/action.h"
 #include "sched/assign.h"
 #include "sched/bundle.h"
@@ -356,10 +357,8 @@ is_left(const struct mu_sched_resource *instance, enum mu_verb verb)
     if (verb != MU_VERB_START && verb != MU_VERB_PROMOTE) {
         return false;
     }
-    for (uint32_t i = 0; i < instance->children_count; i++) {
-        if (is_left(instance->children[i], verb)) {
-            return true;
-        }
+    if (MU_ANY(child, instance->children, instance->children_count, is_left(*child, verb))) {
+        return true;
     }
     for (down = mu_action_find(
              instance,

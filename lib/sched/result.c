@@ -536,22 +536,13 @@ sources_fill(struct mu_sched *sched, const struct mu_sched_action *action,
 
     for (const struct mu_edge *edge = action->before; edge;
          edge = edge->next_before) {
-        uint32_t low = 0;
-        uint32_t high = out->after_count;
+        uint32_t end;
 
         if (edge->flags == 0 || !edge->source) {
             continue;
         }
-        while (high - low > 1) {
-            uint32_t middle = low + (high - low) / 2;
-
-            if (out->after[middle] <= edge->first->plan_id) {
-                low = middle;
-            } else {
-                high = middle;
-            }
-        }
-        by[low] = edge->source;
+        end = MU_LOWER_BOUND(id, out->after, out->after_count, *id <= edge->first->plan_id);
+        by[end > 0 ? end - 1 : 0] = edge->source;
     }
     out->after_by = by;
 }

@@ -111,13 +111,10 @@ primaries_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 static bool
 is_starting(const struct mu_plan *plan, uint32_t primitive, uint32_t node)
 {
-    for (uint32_t i = 0; i < plan->before_count; i++) {
-        if (plan->before[i].primitive == primitive && plan->before[i].pending_node == node &&
-            mu_text_equal_or_null(plan->before[i].pending_task, "start")) {
-            return true;
-        }
-    }
-    return is_planned(plan, MU_TASK_START, primitive, node);
+    return MU_ANY(item, plan->before, plan->before_count,
+                  item->primitive == primitive && item->pending_node == node &&
+                      mu_text_equal_or_null(item->pending_task, "start")) ||
+           is_planned(plan, MU_TASK_START, primitive, node);
 }
 
 static struct switchover

@@ -40,6 +40,12 @@ container_of(const struct mu_state *state, const struct mu_state_node *node)
                : NULL;
 }
 
+static bool
+is_disabled(const struct mu_sight *sight, const struct mu_config_node *entry)
+{
+    return mu_lookup_is_disabled(sight->state->config, entry->connection, sight->wall_ms);
+}
+
 const char *
 mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *node)
 {
@@ -60,9 +66,8 @@ mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *
     case MU_NODE_STATE_DOWN:
         break;
     }
-    return !entry ? "it has no connection resource"
-           : mu_lookup_is_disabled(sight->state->config, entry->connection, sight->wall_ms)
-               ? "its connection is disabled"
+    return !entry                       ? "it has no connection resource"
+           : is_disabled(sight, entry)  ? "its connection is disabled"
            : node->was_fenced           ? "fenced or confirmed off"
            : node->remote.has_shut_down ? "shut down cleanly"
            : failure_of(node)           ? "cannot connect"
@@ -162,8 +167,7 @@ is_down_on_purpose(const struct mu_sight *sight, const struct mu_state_node *nod
 {
     const struct mu_config_node *entry = mu_remotes_find_config(sight->state, node);
 
-    return !entry ||
-           mu_lookup_is_disabled(sight->state->config, entry->connection, sight->wall_ms) ||
+    return !entry || is_disabled(sight, entry) ||
            (entry->container != MU_CONFIG_NONE && node->remote.attempts == 0);
 }
 

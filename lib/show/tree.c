@@ -108,11 +108,8 @@ static const char *
 reason_of(const struct build *build, const struct mu_tree_item *item)
 {
     const struct mu_plan_placement *after = item->after;
-    bool is_there = false;
+    bool is_there = MU_ANY(other, item->nodes, item->nodes_count, *other == after->node);
 
-    for (uint32_t i = 0; i < item->nodes_count; i++) {
-        is_there = is_there || item->nodes[i] == after->node;
-    }
     if (item->is_unseen) {
         return "it might be running on a remote node that has not been connected yet";
     }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -304,12 +305,9 @@ mu_inject_forgotten(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     for (uint32_t i = 0; i < where->resources_count; i++) {
         const struct mu_status_resource *one = &where->resources[i];
-        bool has_failed = false;
+        bool has_failed = MU_ANY(op, one->ops, one->ops_count,
+                                 op->is_failure || op->status > MU_OP_STATUS_CANCELLED);
 
-        for (uint32_t k = 0; k < one->ops_count; k++) {
-            has_failed = has_failed || one->ops[k].is_failure ||
-                         one->ops[k].status > MU_OP_STATUS_CANCELLED;
-        }
         if (!is_of(&about, one->id, strlen(one->id)) ||
             (!is_all && !has_failed)) {
             resources[kept++] = *one;
