@@ -224,8 +224,10 @@ resource_do(struct mu_doc *cib, int argc, char **argv, struct mu_report *report)
         }
     }
     if (is_word(argv[0], "manage") || is_word(argv[0], "unmanage")) {
-        return mu_edit_managed(cib, argv[1], is_word(argv[0], "manage"),
-                               report);
+        const struct mu_edit_meta meta = {.name = "is-managed",
+                                          .value = is_word(argv[0], "manage") ? "true" : "false"};
+
+        return mu_edit_meta(cib, argv[1], &meta, report);
     }
     if (is_word(argv[0], "maintenance")) {
         return mu_edit_maintenance(cib, argv[1],

@@ -748,7 +748,6 @@ START_TEST(names_go_both_ways)
     ck_assert_ptr_null(mu_names_role(MU_ROLE_UNKNOWN));
     ck_assert_int_eq(mu_names_agent_class("stonith"), MU_AGENT_FENCE);
     ck_assert_int_eq(mu_names_agent_class("nagios"), MU_AGENT_OTHER);
-    ck_assert_str_eq(mu_names_op_status(MU_OP_STATUS_TIMEOUT), "timed out");
 }
 END_TEST
 

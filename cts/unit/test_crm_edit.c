@@ -85,14 +85,17 @@ END_TEST
 /* Of the two, the other one would go on to count. */
 START_TEST(maintenance_and_is_managed_exclude_each_other)
 {
-    ck_assert_int_eq(mu_edit_managed(cib, "b", false, &report), 0);
+    struct mu_edit_meta managed = {.name = "is-managed", .value = "false"};
+
+    ck_assert_int_eq(mu_edit_meta(cib, "b", &managed, &report), 0);
     ck_assert_str_eq(mu_edit_get(cib, "b", MU_EDIT_META, "is-managed"),
                      "false");
     ck_assert_int_eq(mu_edit_maintenance(cib, "b", true, &report), 0);
     ck_assert_ptr_null(mu_edit_get(cib, "b", MU_EDIT_META, "is-managed"));
     ck_assert_str_eq(mu_edit_get(cib, "b", MU_EDIT_META, "maintenance"),
                      "true");
-    ck_assert_int_eq(mu_edit_managed(cib, "b", true, &report), 0);
+    managed.value = "true";
+    ck_assert_int_eq(mu_edit_meta(cib, "b", &managed, &report), 0);
     ck_assert_ptr_null(mu_edit_get(cib, "b", MU_EDIT_META, "maintenance"));
 }
 END_TEST

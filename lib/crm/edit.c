@@ -271,15 +271,6 @@ mu_edit_target_role(struct mu_doc *cib, const char *id, const char *role,
 }
 
 int
-mu_edit_managed(struct mu_doc *cib, const char *id, bool is_managed,
-                struct mu_report *report)
-{
-    const struct mu_edit_meta meta = {.name = "is-managed", .value = is_managed ? "true" : "false"};
-
-    return mu_edit_meta(cib, id, &meta, report);
-}
-
-int
 mu_edit_maintenance(struct mu_doc *cib, const char *id, bool is_on,
                     struct mu_report *report)
 {

@@ -36,10 +36,6 @@ MU_NODISCARD int mu_edit_target_role(struct mu_doc *cib, const char *id,
                                      const char *role,
                                      struct mu_report *report);
 
-/* Sets is-managed in the same way; removes "maintenance", which would win. */
-MU_NODISCARD int mu_edit_managed(struct mu_doc *cib, const char *id,
-                                 bool is_managed, struct mu_report *report);
-
 /* Sets "maintenance" in the same way; removes is-managed. */
 MU_NODISCARD int mu_edit_maintenance(struct mu_doc *cib, const char *id,
                                      bool is_on, struct mu_report *report);

@@ -243,15 +243,6 @@ mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context)
     return !first;
 }
 
-bool
-mu_lease_is_attribute(const char *name)
-{
-    size_t length = strlen(MU_LEASE_ATTRIBUTE);
-
-    return strncmp(name, MU_LEASE_ATTRIBUTE, length) == 0 &&
-           (name[length] == '\0' || name[length] == '-');
-}
-
 static const char *
 attribute_get(const struct mu_status_node *node, const char *name)
 {

@@ -96,9 +96,6 @@ bool mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context
  * node is to be armed. Of the context, the resource does not count. */
 bool mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context);
 
-/* Tells whether 'name' is MU_LEASE_ATTRIBUTE or one of the attributes that go with it. */
-bool mu_lease_is_attribute(const char *name);
-
 enum mu_lease_state {
     MU_LEASE_UNKNOWN,  /* The node has not reported. */
     MU_LEASE_UNARMED,  /* "unarmed": it cannot be fenced by lease. */

@@ -93,20 +93,6 @@ static const struct name expecteds[] = {
     {"member", MU_EXPECTED_MEMBER},
 };
 
-static const struct name op_statuses[] = {
-    {"pending", MU_OP_STATUS_PENDING},
-    {"done", MU_OP_STATUS_DONE},
-    {"cancelled", MU_OP_STATUS_CANCELLED},
-    {"timed out", MU_OP_STATUS_TIMEOUT},
-    {"not supported", MU_OP_STATUS_NOT_SUPPORTED},
-    {"failed", MU_OP_STATUS_ERROR},
-    {"hard error", MU_OP_STATUS_ERROR_HARD},
-    {"fatal error", MU_OP_STATUS_ERROR_FATAL},
-    {"not installed", MU_OP_STATUS_NOT_INSTALLED},
-    {"not connected", MU_OP_STATUS_NOT_CONNECTED},
-    {"invalid", MU_OP_STATUS_INVALID},
-};
-
 static const struct name agent_classes[] = {
     {"ocf", MU_AGENT_OCF},       {"systemd", MU_AGENT_SYSTEMD},
     {"lsb", MU_AGENT_LSB},       {"service", MU_AGENT_SERVICE},
@@ -152,12 +138,6 @@ const char *
 mu_names_expected(enum mu_expected expected)
 {
     return text_of(expecteds, MU_COUNT(expecteds), (int)expected);
-}
-
-const char *
-mu_names_op_status(enum mu_op_status status)
-{
-    return text_of(op_statuses, MU_COUNT(op_statuses), (int)status);
 }
 
 const char *

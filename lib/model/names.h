@@ -22,7 +22,6 @@ const char *mu_names_quorum_policy(enum mu_quorum_policy policy);
 const char *mu_names_join(enum mu_join join);
 const char *mu_names_expected(enum mu_expected expected);
 /* A word for people: done, pending, cancelled, timed out, ... */
-const char *mu_names_op_status(enum mu_op_status status);
 /* Likewise for what an agent returned: ok, not running, not installed, ... */
 const char *mu_names_rc(int32_t rc);
 /* Returns on 'arena' how an operation (null: any) failed: "its monitor returned

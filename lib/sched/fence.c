@@ -317,7 +317,6 @@ shutdown_make(struct mu_sched *sched, uint32_t node)
     struct mu_sched_action *shutdown =
         mu_action_new(sched, NULL, mu_key(MU_VERB_SHUTDOWN), node);
 
-    sched->nodes[node].shutdown = shutdown;
     mu_explain_cause(sched, shutdown, "the node requested a shutdown");
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];

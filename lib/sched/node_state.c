@@ -318,7 +318,6 @@ quorum_policy_apply(struct mu_sched *sched)
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (sched->nodes[i].is_online && !sched->nodes[i].is_unclean) {
-            sched->nodes[i].was_fenced_for_quorum = true;
             set_unclean_by(sched, i, MU_UNCLEAN_NO_QUORUM);
         }
     }

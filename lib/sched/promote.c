@@ -666,7 +666,6 @@ mu_promote_set_roles(struct mu_sched *sched, struct mu_sched_resource *clone)
     for (uint32_t i = 0; i < clone->children_count; i++) {
         role_set(&casting, clone->children[i]);
     }
-    clone->promoted_count = (uint32_t)casting.count;
     clone->role_scores = casting.scores;
 }
 

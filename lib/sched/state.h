@@ -210,9 +210,7 @@ struct mu_sched_action {
     uint32_t migrate_source; /* Node indexes, migrations only. */
     uint32_t migrate_target;
     int64_t fence_delay_ms;
-    bool is_fence_on;
     bool is_fence_off;
-    bool has_notify_needs;
     bool is_before_restart; /* Orderings lead from it to something that may have
                                to be stopped and started. */
     struct mu_parts *parts; /* Groups and clones: null until asked for. */
@@ -320,9 +318,7 @@ struct mu_traits {
     int32_t promoted_node_max;
     enum mu_role target_role; /* UNKNOWN: not set. */
     enum mu_requires requires;
-    bool has_requires;
     enum mu_multiple_active multiple_active;
-    bool provides_unfencing;
     struct mu_amounts utilization;
 };
 
@@ -367,7 +363,6 @@ struct mu_sched_resource {
     int64_t failure_timeout_ms;
     enum mu_role role;
     enum mu_role next_role;
-    enum mu_role pending_role; /* Not kept: of an operation in flight. */
     const char *pending_task;  /* Word for it, or null. */
     uint32_t pending_node;
 
@@ -417,16 +412,13 @@ struct mu_sched_resource {
     uint32_t *counts;   /* Clones: instances per node while they are placed. */
     uint64_t *known;    /* Bit set: nodes where its state is known. */
     MU_VEC(uint32_t) running_on;
-    MU_VEC(uint32_t) unclean_on; /* Not used for placement. */
     uint32_t assigned;           /* Node, or NONE. */
-    uint32_t sorted_order;       /* Clone instances: place after sorting. */
     int32_t promotion_best;      /* Instances: what its agent says for it on the
                                     node that suits it best, or its priority. */
     int32_t promotion_own;       /* What speaks for its promotion where it is
                                     placed ... */
     int32_t promotion;           /* ... with what others wish. */
     uint32_t starting_on; /* Node where its start is in flight, or NONE. */
-    bool is_new_in_plan;
     uint32_t places;  /* Clones: counts changes of where instances are. */
     struct mu_partners *partners[2]; /* Clones: as planned and now; or null. */
     uint32_t changes; /* Counts those of the flags of it and its parts. */
@@ -457,7 +449,6 @@ struct mu_sched_resource {
     struct mu_notify_data *notify_stop;
     struct mu_notify_data *notify_promote;
     struct mu_notify_data *notify_demote;
-    uint32_t promoted_count;
     bool is_casting; /* Clones: the choice of roles has begun to count colocations. */
 
     struct mu_sched_resource *bundle; /* The bundle that it is part of, or null. */
@@ -497,21 +488,17 @@ struct mu_sched_node {
     bool is_expected_up;
     bool discovers; /* Probes are wanted. */
     bool is_unhealthy;
-    bool was_fenced_for_quorum;
     int32_t score;
-    int32_t health;
     int32_t priority; /* For priority-fencing-delay. */
     uint32_t assigned_count;
     struct mu_amounts utilization; /* What is left. */
     struct mu_sched_action *fence;
     struct mu_sched_action *unfence;
-    struct mu_sched_action *shutdown;
     struct mu_sched_action *load_stopped;
     const char *unclean_cause;
     enum mu_unclean_kind unclean_kind;
     const char *unclean_resource;
     const char *standby_cause; /* What failed there with on-fail=standby. */
-    const char *fence_flight;
     const struct mu_sched_replica *replica; /* The replica that it is inside of, or null. */
     MU_VEC(struct mu_sched_resource *) running;
 };
@@ -560,15 +547,12 @@ struct mu_sched {
     bool has_unfencing;
     bool has_removed;
     bool has_remote; /* There are remote nodes. */
-    bool can_fence_at_all;
     bool is_maintenance;
     bool is_fencing_enabled;
     bool has_utilization; /* placement-strategy is not the default. */
     bool is_balanced;
     bool is_minimal;
     bool is_updating; /* A cluster update is running; see model/update_mark.h. */
-    bool has_managed;
-    bool had_startup_probe_flag;
     struct mu_instant next_change; /* Wall clock. */
 
     struct mu_sched_node *nodes;
