@@ -271,6 +271,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_drills_changed(driver->drills);
         mu_job_archiver_changed(driver->archiver);
         mu_readings_update(driver->readings);
+        mu_api_track_operations(driver->api, mu_core_get_state(driver->core));
         arm_by(&driver->stand, mu_alerts_look(driver->alerts, driver->core, &driver->zone));
         arm_once(&driver->changed, CHANGED_DELAY_MS);
         arm_once(&driver->job_check, CHANGED_DELAY_MS);

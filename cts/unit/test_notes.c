@@ -367,6 +367,39 @@ START_TEST(a_start_between_two_looks_is_told)
 }
 END_TEST
 
+/* Only the first of two nodes updates its history while the start is pending. */
+START_TEST(initiated_event_has_the_same_id_on_all_nodes)
+{
+    json_t *all;
+    const json_t *note;
+    size_t i;
+    int count = 0;
+
+    start_begins(3000);
+    state.next_op_id = 89;
+    mu_notes_track_operations(history, &state);
+    mu_notes_track_operations(history, &state);
+    if (_i == 0) {
+        (void)look(3001, false);
+    }
+    start_ends(0);
+    histories[0].changed_ms = 3040;
+    (void)look(3041, true);
+    all = newest_of(history, 100);
+    json_array_foreach(json_object_get(all, "notes"), i, note)
+    {
+        if (strcmp(text_of(note, "kind"), "begin") == 0) {
+            ck_assert_str_eq(text_of(note, "id"), "o88");
+            count++;
+        } else if (strcmp(text_of(note, "kind"), "result") == 0) {
+            ck_assert_str_eq(text_of(note, "cause"), "o88");
+        }
+    }
+    ck_assert_int_eq(count, 1);
+    json_decref(all);
+}
+END_TEST
+
 START_TEST(only_a_failed_operation_quotes_its_agent)
 {
     for (int32_t rc = 0; rc < 2; rc++) {
@@ -695,6 +728,7 @@ main(void)
     tcase_add_test(all, a_timeline_tells_each_step_in_milliseconds);
     tcase_add_loop_test(all, a_result_has_the_same_id_whenever_a_node_looks, 0, 4);
     tcase_add_test(all, a_start_between_two_looks_is_told);
+    tcase_add_loop_test(all, initiated_event_has_the_same_id_on_all_nodes, 0, 2);
     tcase_add_loop_test(all, another_start_is_no_recovery, 0, 2);
     tcase_add_test(all, only_a_failed_operation_quotes_its_agent);
     tcase_add_test(all, failures_are_timed_and_only_the_last_hundred_kept);

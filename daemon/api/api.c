@@ -541,6 +541,12 @@ mu_api_count_jobs(struct mu_api *api, const struct mu_job_finish *first)
 }
 
 void
+mu_api_track_operations(struct mu_api *api, const struct mu_state *state)
+{
+    mu_notes_track_operations(api->history, state);
+}
+
+void
 mu_api_changed(struct mu_api *api)
 {
     /* The plan costs more than all else here, and most steps change nothing

@@ -161,6 +161,9 @@ void mu_api_alert_tested(struct mu_api *api, uint64_t number,
  * for each batch of steps. */
 void mu_api_changed(struct mu_api *api);
 
+/* Called after every step that changes the state; see mu_notes_track_operations(). */
+void mu_api_track_operations(struct mu_api *api, const struct mu_state *state);
+
 /* Takes a sample of the load of all nodes. Must be called at least once per minute. */
 void mu_api_record_load(struct mu_api *api);
 

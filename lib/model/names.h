@@ -21,8 +21,7 @@ const char *mu_names_resource_kind(enum mu_resource_kind kind);
 const char *mu_names_quorum_policy(enum mu_quorum_policy policy);
 const char *mu_names_join(enum mu_join join);
 const char *mu_names_expected(enum mu_expected expected);
-/* A word for people: done, pending, cancelled, timed out, ... */
-/* Likewise for what an agent returned: ok, not running, not installed, ... */
+/* A name for what an agent returned: ok, not running, not installed, ... */
 const char *mu_names_rc(int32_t rc);
 /* Returns on 'arena' how an operation (null: any) failed: "its monitor returned
  * 7, not running". */

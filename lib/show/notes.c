@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/field.h"
 #include "base/heap.h"
 #include "base/map.h"
@@ -65,6 +66,7 @@ struct seen_flight {
     const char *op_name;  /* On the heap. */
     const char *resource; /* Likewise. */
     bool is_there;        /* Still in flight. */
+    bool is_new; /* Its "initiated" event is still due. */
     struct link link;
 };
 
@@ -85,7 +87,6 @@ struct mu_notes {
     uint64_t readings_version;           /* Of the readings that 'drill_failures' is from. */
     char started[MU_TIME_SIZE];          /* The time of the first comparison. */
     uint64_t view;
-    bool is_quorate;
     uint32_t coordinator;
     uint64_t config_index;
     uint64_t plan_number;
@@ -95,6 +96,7 @@ struct mu_notes {
     char procedure_node[MU_NAME_SIZE_MAX];
     int64_t job_ended_ms; /* When the newest run of a job had ended. */
     int32_t next_call_id;
+    uint64_t next_op_id;
     int64_t splits_ms[MU_MEMBERS_COUNT_MAX]; /* Like sight->splits; 0: not noted. */
     struct seen_node nodes[MU_NODES_COUNT_MAX];
     struct seen_node nodes_next[MU_NODES_COUNT_MAX]; /* While remembering. */
@@ -666,8 +668,16 @@ note_begin(struct pass *pass, const char *op_name, const char *resource,
     }
 }
 
-/* What began and ended since we last looked has a beginning, too. Returns its
- * link; an empty one when it began before, or is of no interest. */
+static void
+note_initiated(struct pass *pass, struct seen_flight *op)
+{
+    op->is_new = false;
+    op->link = link_make(&pass->history->plan_link, "o%" PRIu64, op->op_id);
+    note_begin(pass, op->op_name, op->resource, mu_show_node(pass->state, op->node_id), &op->link);
+}
+
+/* An operation that was never pending in this node's copy of the state has a beginning, too.
+ * Returns its link; an empty one when it began before, or is of no interest. */
 static struct link
 begin_link(struct pass *pass, const struct mu_state_history *result,
            const char *node)
@@ -683,24 +693,31 @@ begin_link(struct pass *pass, const struct mu_state_history *result,
     return link;
 }
 
+/* The link of the event that initiated the operation; empty if there is none. */
+static struct link
+cause_link(struct pass *pass, const struct mu_state_history *result, const char *node)
+{
+    struct seen_flight *op = flight_find(pass, result);
+
+    if (op && op->is_new) {
+        note_initiated(pass, op);
+    }
+    return op ? op->link : begin_link(pass, result, node);
+}
+
 static void
 note_result(struct pass *pass, const struct mu_state_history *one)
 {
     const char *node = mu_show_node(pass->state, one->node_id);
     struct mu_notes *history = pass->history;
-    const struct seen_flight *begun = flight_find(pass, one);
     bool is_probe =
         strcmp(one->op.name, "monitor") == 0 && one->op.interval_ms == 0;
     bool is_good = one->status == MU_OP_STATUS_DONE &&
                    (one->rc == one->expected_rc ||
                     (is_probe && (one->rc == 0 || one->rc == 8)));
-    const struct link missed =
-        begun ? (struct link){0} : begin_link(pass, one, node);
-    const struct link *cause = begun        ? &begun->link
-                               : *missed.id ? &missed
-                                            : NULL;
+    const struct link cause = cause_link(pass, one, node);
     /* Not every node has seen the operation begin, but all know its call ID. */
-    struct link link = link_make(cause, "x%" PRId32 ".end", one->call_id);
+    struct link link = link_make(&cause, "x%" PRId32 ".end", one->call_id);
     json_t *operation;
     /* The output of an operation that succeeded is noise, such as an agent's warnings. */
     const char *exit_reason = is_good ? "" : one->exit_reason;
@@ -738,7 +755,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
          &(struct about){.kind = "result",
                          .node = node,
                          .resource = one->op.resource,
-                         .cause = cause,
+                         .cause = &cause,
                          .operation = operation},
          &link, text);
 }
@@ -933,55 +950,73 @@ compare_plan(struct pass *pass)
     mu_arena_done(&scratch);
 }
 
-/* Operations that have begun. Probes are as many as resources times nodes, and
- * recurring monitors begin for ever: they are no news, but their results may
- * be. */
+/* Probes are as many as resources times nodes, and recurring monitors begin for ever: they are no
+ * news, but their results may be. */
+static bool
+is_silent(const struct mu_state *state, const struct mu_pending_op *op)
+{
+    return op->task == MU_TASK_MONITOR || op->task == MU_TASK_CANCEL ||
+           op->task == MU_TASK_DELETE || mu_remotes_is_retried(state, op->op.resource);
+}
+
+/* Returns null if memory is exhausted. */
+static struct seen_flight *
+flight_add(struct mu_notes *history, const struct mu_pending_op *op, bool is_new)
+{
+    struct seen_flight seen = {.op_id = op->op_id,
+                               .node_id = op->node_id,
+                               .interval_ms = op->op.interval_ms,
+                               .op_name = strdup(op->op.name),
+                               .resource = strdup(op->op.resource),
+                               .is_new = is_new,
+                               .link = history->plan_link};
+
+    if (!seen.resource || !seen.op_name ||
+        !MU_HEAP_RESERVE(history->flights, history->flights_count, history->flights_capacity)) {
+        flight_forget(&seen);
+        return NULL;
+    }
+    history->flights[history->flights_count] = seen;
+    return &history->flights[history->flights_count++];
+}
+
+void
+mu_notes_track_operations(struct mu_notes *history, const struct mu_state *state)
+{
+    uint32_t first = MU_LOWER_BOUND(op, state->pending_ops, state->pending_ops_count,
+                                    op->op_id < history->next_op_id);
+
+    for (uint32_t i = first; i < state->pending_ops_count; i++) {
+        if (!is_silent(state, &state->pending_ops[i])) {
+            (void)flight_add(history, &state->pending_ops[i], true);
+        }
+    }
+    history->next_op_id = state->next_op_id;
+}
+
+/* Operations that have begun. */
 static void
 compare_flights(struct pass *pass)
 {
     struct mu_notes *history = pass->history;
     const struct mu_state *state = pass->state;
-    uint32_t known = history->flights_count;
 
-    for (uint32_t i = 0; i < known; i++) {
+    for (uint32_t i = 0; i < history->flights_count; i++) {
         history->flights[i].is_there = false;
     }
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *one = &state->pending_ops[i];
-        const char *node = mu_show_node(state, one->node_id);
         uint32_t at = mu_map_find(&pass->flights, one->op_id);
-        struct seen_flight *seen;
-        bool is_silent = one->task == MU_TASK_MONITOR ||
-                         one->task == MU_TASK_CANCEL ||
-                         one->task == MU_TASK_DELETE ||
-                         mu_remotes_is_retried(state, one->op.resource);
+        struct seen_flight *seen =
+            at > 0 ? &history->flights[at - 1] : flight_add(history, one, !is_silent(state, one));
 
-        if (at > 0) {
-            history->flights[at - 1].is_there = true;
-            continue;
-        }
-        if (!MU_HEAP_RESERVE(history->flights, history->flights_count, history->flights_capacity)) {
+        if (!seen) {
             return;
         }
-        seen = &history->flights[history->flights_count];
-        *seen = (struct seen_flight){
-            .op_id = one->op_id,
-            .node_id = one->node_id,
-            .interval_ms = one->op.interval_ms,
-            .op_name = strdup(one->op.name),
-            .resource = strdup(one->op.resource),
-            .is_there = true,
-            .link = link_make(&history->plan_link, "o%" PRIu64, one->op_id)};
-        if (!seen->resource || !seen->op_name) {
-            flight_forget(seen);
-            return;
+        seen->is_there = true;
+        if (seen->is_new) {
+            note_initiated(pass, seen);
         }
-        history->flights_count++;
-        if (is_silent) {
-            seen->link = history->plan_link;
-            continue;
-        }
-        note_begin(pass, one->op.name, one->op.resource, node, &seen->link);
     }
 }
 
@@ -1146,7 +1181,6 @@ remember(const struct pass *pass)
 
     history->has_seen = true;
     history->view = state->view;
-    history->is_quorate = state->is_quorate;
     history->coordinator = sight->coordinator;
     history->config_index = state->config_index;
     history->plan_number = state->plan_number;
@@ -1156,6 +1190,7 @@ remember(const struct pass *pass)
                                 ? state->jobs.ends[state->jobs.ends_count - 1].ended_ms
                                 : 0;
     history->next_call_id = state->next_call_id;
+    history->next_op_id = state->next_op_id;
     history->looked_wall_ms = sight->wall_ms;
     remember_nodes(pass);
     remember_fences(pass);

@@ -35,6 +35,10 @@ void mu_notes_free(struct mu_notes *history);
 json_t *mu_notes_update(struct mu_notes *history,
                         const struct mu_sight *sight);
 
+/* Call this after every change of the state. An operation can finish before the next update, and
+ * its result lacks the number from which all nodes make the id of its "initiated" event. */
+void mu_notes_track_operations(struct mu_notes *history, const struct mu_state *state);
+
 /* Returns the timelines that have ended since the last call, a new array, or null
  * when there are none. */
 json_t *mu_notes_take_ended(struct mu_notes *history);
