@@ -9,6 +9,8 @@ directory into which it was installed with "make install DESTDIR=...".
 import contextlib
 import filecmp
 import json
+import atexit
+import functools
 import os
 import shutil
 import signal
@@ -29,7 +31,7 @@ GIT = ["git", "-c", "safe.directory=*", "-C", f"{HERE}/../.."]
 PROGRAMS = {"/usr/sbin/musterd": "daemon/musterd",
             "/usr/sbin/muster-guard": "daemon/muster-guard",
             "/usr/sbin/muster-remoted": "daemon/muster-remoted",
-            "/usr/sbin/muster": "tools/muster",
+            "/usr/sbin/muster": "tools/muster/muster",
             "/usr/libexec/muster/muster-job": "daemon/muster-job",
             "/usr/libexec/muster/pcmk/crm_attribute": "tools/crm_attribute"}
 # Runs in place of an agent, and records each call.
@@ -53,16 +55,21 @@ def has_history():
         check=False).returncode == 0
 
 
-def build_old(source):
+@functools.cache
+def build_old():
+    """Returns the directory of the build, which all classes share."""
+    source = tempfile.mkdtemp(prefix="muster-old.")
+    atexit.register(shutil.rmtree, source, True)
     archive = subprocess.run([*GIT, "archive", OLD_COMMIT], stdout=subprocess.PIPE, check=True)
     subprocess.run(["tar", "-xC", source], input=archive.stdout, check=True)
     for command in (["autoreconf", "-i"],
                     ["./configure", "--disable-dependency-tracking", "CFLAGS=-O0"],
                     ["make", f"-j{len(os.sched_getaffinity(0))}", *PROGRAMS.values()]):
         done = subprocess.run(command, cwd=source, capture_output=True, text=True,
-                              timeout=COMMAND_S, check=False)
+                              timeout=3 * COMMAND_S, check=False)
         if done.returncode:
             raise RuntimeError(f"cannot build the old release: {command}: {done.stderr}")
+    return source
 
 
 class RollingUpgrade(test_database.DatabaseTest):
@@ -73,11 +80,8 @@ class RollingUpgrade(test_database.DatabaseTest):
         cls.folder = tempfile.mkdtemp(prefix="muster-upgrade.")
         os.chmod(cls.folder, 0o1777)
         cls.addClassCleanup(shutil.rmtree, cls.folder, True)
-        with tempfile.TemporaryDirectory(prefix="muster-old.") as source:
-            if not OLD_TREE:
-                build_old(source)
-            for path, target in PROGRAMS.items():
-                shutil.copy(OLD_TREE + path if OLD_TREE else f"{source}/{target}", cls.folder)
+        for path, target in PROGRAMS.items():
+            shutil.copy(OLD_TREE + path if OLD_TREE else f"{build_old()}/{target}", cls.folder)
 
     @classmethod
     def make_lab(cls):
