@@ -20,6 +20,8 @@ enum {
     MU_FEATURE_WRITERS = 9,
     /* The job table records procedures, and an update has the extensions of job/update.h. */
     MU_FEATURE_PROCEDURE = 9,
+    /* The safety check awaits the probes of a resource that some nodes do not probe. */
+    MU_FEATURE_PARTIAL_PROBES = 9,
     /* An executor can extend the deadline of an operation; a notification waits for a monitor. */
     MU_FEATURE_EXTEND = 9,
     /* A forced start uses the newest configuration that any node could not store. */

@@ -15,13 +15,16 @@
 #include "replica/job_trouble.h"
 #include "replica/remotes.h"
 
-enum { TARGETS_MAX = 4 };
+enum { TARGETS_MAX = 4, PROBES_MAX = 32 };
 
 /* What is looked up once about a resource before every node is examined. */
 struct subject {
     const char *resource; /* History id. */
     uint32_t primitive;
     bool is_probed_everywhere;
+    bool is_probed_in_part;           /* Constraints decide where; only the plan has the result. */
+    uint32_t probes[PROBES_MAX];      /* Then the first nodes whose probe is outstanding. */
+    uint32_t probes_count;
     const char *targets[TARGETS_MAX]; /* Of its live migrations, by name. */
     uint32_t targets_count;           /* More than fit: any node can be one. */
 };
@@ -129,6 +132,22 @@ target_add(struct subject *subject, const char *name)
     subject->targets_count++;
 }
 
+static void
+probes_find(const struct mu_state *state, struct subject *subject)
+{
+    const char *id = state->config->resources[subject->primitive].id;
+
+    for (uint32_t i = 0; i < state->actions_count && subject->probes_count < PROBES_MAX; i++) {
+        const struct mu_state_action *action = &state->actions[i];
+
+        if (action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_MONITOR &&
+            action->op.interval_ms == 0 && action->run != MU_RUN_DONE &&
+            mu_text_is_instance(action->op.resource, id)) {
+            subject->probes[subject->probes_count++] = action->node_id;
+        }
+    }
+}
+
 static struct subject
 subject_make(const struct mu_state *state, const char *resource)
 {
@@ -136,6 +155,12 @@ subject_make(const struct mu_state *state, const char *resource)
                               .primitive = mu_state_find_primitive(state->config, resource)};
 
     subject.is_probed_everywhere = mu_safety_is_probed_everywhere(state->config, subject.primitive);
+    subject.is_probed_in_part = !subject.is_probed_everywhere &&
+                                state->config->options.enable_startup_probes &&
+                                mu_state_level(state) >= MU_FEATURE_PARTIAL_PROBES;
+    if (subject.is_probed_in_part) {
+        probes_find(state, &subject);
+    }
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *flight = &state->pending_ops[i];
 
@@ -258,7 +283,14 @@ static bool
 is_probed_on(const struct mu_state *state, const struct mu_state_node *node,
              const struct subject *subject)
 {
-    return subject->is_probed_everywhere && is_probe_required(state, subject->primitive, node);
+    /* No probe is planned for a member until its daemon has joined. */
+    const bool is_awaited =
+        subject->is_probed_in_part &&
+        (node->state == MU_NODE_STATE_PENDING || node->state == MU_NODE_STATE_LOST_GRACE ||
+         MU_ANY(id, subject->probes, subject->probes_count, *id == node->id));
+
+    return (subject->is_probed_everywhere || is_awaited) &&
+           is_probe_required(state, subject->primitive, node);
 }
 
 /* Tells whether a remote node that is not connected might run more than its record names. */
@@ -686,8 +718,9 @@ bool
 mu_safety_may_run(const struct mu_state *state, const char *resource,
                   const struct mu_state_node *except)
 {
-    const struct subject subject = subject_make(state, resource);
+    struct subject subject = subject_make(state, resource);
 
+    subject.is_probed_in_part = false; /* Callers decide once, and no probe might follow. */
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         enum mu_hold hold;
