@@ -38,6 +38,11 @@ location edge-home edge inf: remote1
 """
 
 
+def parent(pid):
+    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+        return int(file.read().rpartition(")")[2].split()[1])
+
+
 class LiveDrill(LabTest):
     @classmethod
     def make_lab(cls):
@@ -237,10 +242,92 @@ location fussy-not-remote fussies -inf: remote1
         self.assertEqual(self.signal_drill(signal.SIGINT, "web")["verdict"], "interrupted")
         self.assertEqual(self.configuration(), self.original)
 
+    @contextlib.contextmanager
+    def held_drill(self, node, *words):
+        """Runs a drill whose failover finishes only after the block."""
+        self.shut("app", "start")
+        self.lab.run(node, "rm", "-f", REPORT)
+        command, environment = self.lab.command_in(
+            node, ["muster", "drill", "--live", "--yes", "--output", REPORT, *words])
+        with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+            try:
+                self.lab.wait(lambda: not self.lab.files("node2", "/run/gate-app"), "app has stopped")
+                yield
+            finally:
+                self.open("app", "start")
+            process.wait(COMMAND_S)
+
+    def assert_ended_on(self, node):
+        self.lab.wait(lambda: not self.status().get("procedure"), "the drill has ended")
+        self.settle()
+        self.assertEqual([one for one, _ in self.lab.both("/run/gate-app")], [node])
+        self.assertEqual(self.configuration(), self.original)
+
     def test_kill(self):
-        report = self.signal_drill(signal.SIGKILL, "node2", "--timeout", "6s")
-        self.assertEqual(report["verdict"], "incomplete")
-        self.lab.wait(lambda: self.configuration() == self.original, "the standby has expired")
+        self.assertEqual(self.signal_drill(signal.SIGKILL, "node2")["verdict"], "incomplete")
+        self.assert_ended_on("node2")
+
+    def test_signals_with_json_output(self):
+        for number, node in (signal.SIGKILL, "node2"), (signal.SIGTERM, "node3"):
+            with self.held_drill("node1", "web", "--format", "json"):
+                pids = self.lab.processes("node1", "^muster drill")
+                os.kill(next(pid for pid in pids if parent(pid) not in pids), number)
+                if number == signal.SIGTERM:
+                    self.lab.wait(lambda: not self.status()["overrides"], "the drill is aborted")
+            self.lab.wait(lambda: not self.lab.processes("node1", "^muster drill"), "the report is saved")
+            self.assert_ended_on(node)
+
+    def test_power_loss_of_the_coordinator_and_the_command(self):
+        coordinator = self.status()["cluster"]["coordinator"]
+        with self.held_drill(coordinator, "web"):
+            self.lab.cut(coordinator)
+            self.lab.wait(lambda: self.lab.is_on(coordinator), "the node is rebooted by its fencing")
+            self.lab.wait_online()
+        self.assert_ended_on("node2")
+
+    def test_abort(self):
+        self.assertIn("directs no live drill", self.tool("drill", "--abort").stderr)
+        with self.held_drill("node1", "web"):
+            self.assertIn("would abort", self.done("drill", "--abort", "--dry-run").stderr)
+            self.lab.muster("node3", "drill", "--abort")
+        self.assertEqual(self.saved()["verdict"], "interrupted")
+        self.assert_ended_on("node3")
+
+    def test_a_move_of_a_user_stays(self):
+        self.addCleanup(self.good, "resource", "clear", "web")
+        with self.held_drill("node1", "web"):
+            self.good("configure", "location", "cli-ban-web-on-node2", "web", "-inf:", "node2")
+        self.assertIn("overruled", self.saved()["findings"][0])
+        self.assertEqual([one["kind"] for one in self.status()["overrides"]], ["ban"])
+
+    def test_service_that_stays_down(self):
+        self.addCleanup(self.good, "node", "status-attr", "node3", "delete", "standby")
+        with self.held_drill("node1", "node2", "--timeout", "24h"):
+            self.good("node", "status-attr", "node3", "set", "standby", "on")
+        self.assertIn("has stayed down", self.saved()["findings"][0])
+        self.assert_ended_on("node2")
+
+    def test_user_with_acls(self):
+        def drill(subject):
+            return self.lab.run("node1", "setpriv", "--reuid", "nobody", "--regid", "muster",
+                                "--clear-groups", "muster", "drill", "--live", "--yes", subject,
+                                "--output", f"/tmp/{subject}.txt", check=False)
+
+        self.lab.muster("node1", "configure", "load", "update", "-", "--wait", text="""
+role mover read xpath:/cib write xpath://constraints
+acl_target nobody mover
+property enable-acl=true
+""")
+        self.addCleanup(self.good, "configure", "property", "enable-acl=false")
+        self.original = self.configuration()
+        done = drill("web")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("only while this command runs", done.stderr)
+        done = drill("remote1")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertIn("permission denied", done.stderr)
+        self.assert_ended_on("node2")
 
     def test_destination_that_has_failed_a_drill(self):
         self.lab.run("node3", "touch", "/run/broken")

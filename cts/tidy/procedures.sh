@@ -26,4 +26,5 @@ restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
     'lib/(job|procedure|api|show)/|tools/' 'the daemon and recovery know no kind of procedure'
 restrict 'procedures\.current' 'lib/(job|procedure)/' \
     'call mu_procedure_find() or mu_procedure_find_conflict()'
+restrict '\<mu_drill_step\(' 'lib/procedure/|tools/muster/drill/live_drill.c' 'call mu_procedure_step()'
 exit $status

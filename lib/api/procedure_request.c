@@ -6,11 +6,56 @@
 #include "base/field.h"
 #include "model/acl_override.h"
 #include "procedure/procedure_inspect.h"
+#include "replica/body.h"
 #include "replica/feature.h"
 #include "replica/job_scene.h"
 #include "show/balance.h"
 
 enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10, REMOVAL_MS_MAX = 3600000 };
+enum { DRILL_SIZE_MAX = 256 << 10 };
+
+static const char DIGITS[] = "0123456789abcdef";
+
+const char *
+mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena *arena)
+{
+    const struct mu_span bytes = mu_body_encode(arena, mu_drill_record_visit, &drill);
+    char *text = mu_arena_new(arena, char, 2 * bytes.size + 1);
+
+    for (size_t i = 0; i < bytes.size; i++) {
+        text[2 * i] = DIGITS[bytes.data[i] >> 4];
+        text[2 * i + 1] = DIGITS[bytes.data[i] & 15];
+    }
+    return bytes.size <= DRILL_SIZE_MAX ? text : NULL;
+}
+
+/* The client supplies only the plan. Returns whether it is valid. */
+static bool
+drill_read(const char *text, struct mu_arena *arena, struct mu_procedure_request *request)
+{
+    struct mu_drill_record *drill = &request->drill;
+    const size_t size = strspn(text, DIGITS) / 2;
+    unsigned char *bytes;
+
+    if (text[2 * size] || size > DRILL_SIZE_MAX || request->kind != MU_PROCEDURE_DRILL ||
+        request->action != MU_PROCEDURE_START) {
+        return false;
+    }
+    bytes = mu_arena_new(arena, unsigned char, size + 1);
+    for (size_t i = 0; i < 2 * size; i++) {
+        bytes[i / 2] = (unsigned char)(bytes[i / 2] << 4 | (strchr(DIGITS, text[i]) - DIGITS));
+    }
+    if (!mu_body_decode(arena, ((struct mu_span){bytes, size}), mu_drill_record_visit, drill) ||
+        drill->owner != request->owner || drill->timeout_ms < 0) {
+        return false;
+    }
+    drill->origin = request->node;
+    drill->user = request->change.user;
+    drill->message = mu_text_clean(
+        arena, mu_text_make(arena, "%.*s", MU_CHANGE_TEXT_SIZE_MAX - 1, drill->message), MU_TEXT_LINE);
+    drill->progress = (struct mu_drill_progress){0};
+    return true;
+}
 
 /* Returns the action, or -EINVAL. */
 static int
@@ -102,6 +147,7 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
     const struct mu_state *state = client->state;
     struct mu_procedure_request request;
     const int action = fields_read(json, client, arena, &request);
+    const char *drill = mu_field_text(json, "drill");
     int error;
 
     *ret_entry = mu_procedure_make_entry(request, arena);
@@ -113,7 +159,18 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
     if (action == ACTION_CHECK && json_object_get(json, "since_ms")) {
         return incident_check(state, request.node, mu_field_number(json, "since_ms"), arena, err);
     }
+    if (drill && !drill_read(drill, arena, &request)) {
+        mu_errbuf_set(err, "invalid plan of a live drill; compare versions with \"muster version\"");
+        return -EINVAL;
+    }
+    if (drill && !client->view && !client->who->remote_node[0]) {
+        *ret_entry = mu_procedure_make_entry(request, arena);
+    }
     error = request.action == MU_PROCEDURE_START ? start_admit(state, &request, arena, err) : 0;
+    if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_DRILL &&
+        mu_procedure_has_drill(&state->jobs.procedures) && (!client->view || client->view->is_writer)) {
+        return 1; /* If an abort cannot be stored, its client must get the error. */
+    }
     if (error) {
         return error;
     }

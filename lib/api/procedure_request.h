@@ -4,7 +4,8 @@
 
 /* Decodes and admits the request "procedure-control" of muster-api(7).
  *
- * Invariant: a client that ACLs restrict obeys admission, but cannot make others wait. */
+ * Invariant: a client that ACLs restrict obeys admission, but cannot make others wait. The
+ * cluster directs a live drill only for a client to which no ACL applies. */
 
 #include "api/authorize.h"
 #include "job/job.h"
@@ -15,5 +16,8 @@ MU_NODISCARD int mu_procedure_request_read(const json_t *json,
                                            const struct mu_authorize_client *client,
                                            struct mu_arena *arena, struct mu_job_entry *ret_entry,
                                            struct mu_errbuf *err);
+
+/* Returns the field "drill" of the request, on 'arena'; null if the plan is too large to store. */
+const char *mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena *arena);
 
 #endif /* MU_API_PROCEDURE_REQUEST_H */

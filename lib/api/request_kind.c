@@ -97,7 +97,7 @@ static const struct mu_request_kind kinds[] = {
      .is_change = true,
      .fields = {REQUIRED("action"), REQUIRED("kind"), TEXT("node"), {"owner", MU_API_NUMBER, false},
                 {"since_ms", MU_API_NUMBER, false},
-                {"duration_ms", MU_API_NUMBER, false}, {"move", MU_API_OBJECT, false}}},
+                {"duration_ms", MU_API_NUMBER, false}, {"move", MU_API_OBJECT, false}, TEXT("drill")}},
     {.name = "jobs",
      .cost = MU_COST_JOBS,
      .is_job = true,

@@ -154,6 +154,44 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
                               .until_ms = wall_ms + request->duration_ms};
     if (request->kind == MU_PROCEDURE_BALANCE) {
         change_add(work, request->change);
+    } else if (request->drill.owner != 0) {
+        jobs->procedures.drill = request->drill;
+    }
+    return mu_job_done();
+}
+
+bool
+mu_procedure_has_drill(const struct mu_procedures *record)
+{
+    return record->current.kind == MU_PROCEDURE_DRILL && record->drill.owner != 0 &&
+           record->drill.owner == record->current.owner;
+}
+
+/* Applies a request of the owner of the stored drill, or a step. A drill in progress ends only by
+ * its steps or its expiry, so that it removes its overrides. */
+static struct mu_job_answer
+drill_apply(const struct mu_job_work *work, const struct mu_procedure_request *request)
+{
+    struct mu_procedures *record = &work->jobs->procedures;
+    struct mu_drill_progress *progress = &record->drill.progress;
+    const bool is_open = mu_procedure_has_drill(record);
+
+    if (request->drill.owner != 0) {
+        if (!is_open || request->owner != record->drill.owner ||
+            request->drill.progress.serial != progress->serial + 1) {
+            return mu_job_refuse(work, -ESTALE, "the live drill has changed since this step");
+        }
+        record->drill = request->drill;
+        record->current.until_ms = work->entry->wall_ms + request->duration_ms;
+    } else if (is_open && request->action == MU_PROCEDURE_CANCEL) {
+        progress->is_aborted = true;
+        progress->serial++;
+    } else if (!is_open && request->action == MU_PROCEDURE_FINISH) {
+        record->drill = (struct mu_drill_record){0};
+    }
+    if (is_open &&
+        (progress->stage == MU_DRILL_DONE || !is_current(&record->current, work->entry->wall_ms))) {
+        record->current = (struct mu_procedure){0};
     }
     return mu_job_done();
 }
@@ -171,6 +209,10 @@ mu_job_procedure_apply(const struct mu_job_work *work)
     if (!mu_reader_is_done(&reader) || request.kind <= MU_PROCEDURE_UPDATE ||
         request.duration_ms < 0 || request.duration_ms > INT32_MAX) {
         return mu_job_refuse(work, -EBADMSG, "invalid request for a procedure");
+    }
+    if (request.kind == MU_PROCEDURE_DRILL &&
+        (request.owner == record->drill.owner || request.drill.progress.serial > 0)) {
+        return drill_apply(work, &request);
     }
     if (request.action == MU_PROCEDURE_START) {
         return start_apply(work, &request);

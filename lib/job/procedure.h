@@ -12,6 +12,7 @@
  * expires. Neither the scheduler nor fencing reads this record, so recovery never waits for it.
  * Below MU_FEATURE_PROCEDURE the record is empty, and an empty record is not encoded. */
 
+#include "job/drill_record.h"
 #include "load/move.h"
 #include "wire/archive.h"
 
@@ -54,12 +55,14 @@ struct mu_procedures {
     /* Oldest first. During MU_PROCEDURE_BALANCE, the last one is that procedure's. */
     struct mu_procedure_change *changes;
     uint32_t changes_count;
+    /* The newest live drill that the cluster has directed, until its client has read the result. */
+    struct mu_drill_record drill;
 };
 
 enum mu_procedure_action {
     MU_PROCEDURE_START, /* Also renews a procedure of the same owner. */
     MU_PROCEDURE_FINISH,
-    MU_PROCEDURE_CANCEL, /* As FINISH, but the procedure's change was not made. */
+    MU_PROCEDURE_CANCEL, /* As FINISH, but the procedure's change was not made. Aborts a drill. */
 };
 
 /* The content of MU_JOB_ENTRY_PROCEDURE. */
@@ -70,7 +73,11 @@ struct mu_procedure_request {
     const char *node;
     int64_t duration_ms;
     struct mu_procedure_change change; /* For the start of MU_PROCEDURE_BALANCE. */
+    struct mu_drill_record drill;      /* For the start of MU_PROCEDURE_DRILL, and for each step. */
 };
+
+/* Tells whether the current procedure is a live drill that the cluster directs. */
+bool mu_procedure_has_drill(const struct mu_procedures *record);
 
 /* Returns the procedure in progress at 'wall_ms', an update included; its kind can be NONE. */
 struct mu_procedure mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms);

@@ -47,7 +47,8 @@ visit_kind(struct mu_archive *archive, enum mu_procedure_kind *kind)
 static bool
 is_empty(const struct mu_procedures *record)
 {
-    return record->current.kind == MU_PROCEDURE_NONE && record->changes_count == 0;
+    return record->current.kind == MU_PROCEDURE_NONE && record->changes_count == 0 &&
+           record->drill.owner == 0;
 }
 
 bool
@@ -78,6 +79,7 @@ mu_procedure_visit(struct mu_archive *archive, struct mu_jobs *jobs)
         mu_archive_i64(archive, &record->current.until_ms);
         MU_ARCHIVE_ROWS(archive, record->changes, record->changes_count, capacity, visit_change);
         (void)capacity; /* The rows are copied when they grow. */
+        mu_drill_record_visit(archive, &record->drill);
     }
     mu_update_visit(archive, &jobs->update);
 }
@@ -93,6 +95,8 @@ mu_procedure_visit_request(struct mu_archive *archive, struct mu_procedure_reque
     mu_archive_i64(archive, &request->duration_ms);
     if (request->kind == MU_PROCEDURE_BALANCE) {
         visit_change(archive, &request->change);
+    } else if (request->kind == MU_PROCEDURE_DRILL) {
+        mu_drill_record_visit(archive, &request->drill);
     }
 }
 

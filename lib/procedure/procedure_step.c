@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "procedure/procedure_step.h"
 
+#include "base/text.h"
 #include "procedure/balance_step.h"
+#include "procedure/drill_override.h"
+#include "procedure/drill_step.h"
 #include "procedure/procedure_inspect.h"
 #include "procedure/update_step.h"
+#include "replica/apply.h"
 #include "replica/job_scene.h"
 #include "replica/safety.h"
 
@@ -82,6 +86,76 @@ move_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     return step;
 }
 
+/* The request has no XML if there is no change to make; 'facts' then has the cause. */
+static struct mu_request
+drill_request_make(struct mu_arena *arena, const struct mu_state *state,
+                   struct mu_drill_step_input *facts)
+{
+    const struct mu_drill_record *drill = &state->jobs.procedures.drill;
+    struct mu_text_buffer text;
+    struct mu_report report;
+    struct mu_doc *cib;
+
+    mu_report_init(&report, arena);
+    mu_text_buffer_init(&text, arena);
+    if (mu_doc_parse(state->config_xml, &cib, NULL) == 0) {
+        const struct mu_digest before = mu_doc_digest(mu_doc_root(cib));
+
+        facts->is_refused = mu_drill_override_apply(drill, cib, &report) < 0;
+        facts->is_edited = mu_digest_is_equal(before, mu_doc_digest(mu_doc_root(cib)));
+        if (!facts->is_refused && !facts->is_edited) {
+            mu_doc_write_pretty(mu_doc_root(cib), 1, &text);
+        }
+        mu_doc_free(cib);
+    }
+    return (struct mu_request){
+        .type = MU_REQUEST_CONFIG,
+        .user = drill->user,
+        .program = "musterd",
+        .message = drill->message,
+        .objects_count = 1,
+        .xml = {(const unsigned char *)text.data, text.length},
+        .base_revision = mu_text_make(arena, "%lld.%lld", (long long)state->admin_epoch,
+                                      (long long)state->config_epoch)};
+}
+
+static struct mu_procedure_step
+drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    const struct mu_state *state = input->state;
+    const struct mu_procedures *record = &state->jobs.procedures;
+    const struct mu_state_node *origin = mu_state_find_node_by_name(state, record->drill.origin);
+    struct mu_drill_step_input facts = {.snapshot = input->snapshot, .is_idle = input->is_idle};
+    struct mu_procedure_request next = {.kind = MU_PROCEDURE_DRILL,
+                                        .owner = record->drill.owner,
+                                        .duration_ms = mu_drill_step_duration_ms(&record->drill),
+                                        .drill = record->drill};
+    struct mu_procedure_step step = {0};
+    enum mu_drill_step result;
+
+    if (state->proposal.is_present && !state->proposal.is_jobs) {
+        return step;
+    }
+    for (uint32_t i = 0; origin && i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+
+        facts.is_fenced |= fence->target_id == origin->id && fence->state == MU_FENCE_DONE &&
+                           fence->asked_wall_ms >= record->current.started_ms &&
+                           strcmp(fence->action, "on") != 0;
+    }
+    result = mu_drill_step(arena, &facts, &next.drill);
+    if (result == MU_DRILL_STEP_EDIT) {
+        step.request = drill_request_make(arena, state, &facts);
+        step.is_disruptive = next.drill.progress.stage == MU_DRILL_LEAVING;
+        result = step.request.xml.size == 0 ? mu_drill_step(arena, &facts, &next.drill) : result;
+    }
+    if (result == MU_DRILL_STEP_STORE) {
+        next.drill.progress.serial++;
+        step.entry = mu_procedure_make_entry(next, arena);
+    }
+    return step;
+}
+
 static struct mu_procedure_step
 expiry_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
@@ -99,14 +173,18 @@ function_find(const struct mu_procedure_input *input)
         [MU_PROCEDURE_REMOVAL] = removal_step};
     const struct mu_state *state = input->state;
     const struct mu_procedure *current = &state->jobs.procedures.current;
+    const bool has_drill = mu_procedure_has_drill(&state->jobs.procedures);
 
-    if (!input->is_coordinator || !state->is_quorate || !state->is_complete ||
+    /* The survivor of two nodes completes its view only when it has something to store. */
+    if (!input->is_coordinator || !state->is_quorate ||
+        !(state->is_complete || (has_drill && mu_apply_are_others_down(state))) ||
         mu_job_scene_has_entry(state, MU_JOB_ENTRY_PROCEDURE, 0)) {
         return NULL;
     }
-    return current->kind != MU_PROCEDURE_NONE && state->wall_ms >= current->until_ms
-               ? expiry_step
-               : functions[current->kind];
+    if (current->kind != MU_PROCEDURE_NONE && state->wall_ms >= current->until_ms) {
+        return expiry_step;
+    }
+    return has_drill ? drill_step : functions[current->kind];
 }
 
 static bool

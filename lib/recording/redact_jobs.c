@@ -42,7 +42,13 @@ mask_entry(struct mu_redaction *redaction, struct mu_job_entry *entry)
     struct mu_update update = {0};
 
     if (entry->type == MU_JOB_ENTRY_PROCEDURE) {
-        return; /* It has only names and numbers. */
+        struct mu_procedure_request request = {0};
+
+        if (mu_body_decode(&redaction->scratch, entry->update, mu_procedure_visit_request, &request)) {
+            mu_redact_text(redaction, &request.drill.message);
+            entry->update = mu_procedure_make_entry(request, &redaction->scratch).update;
+        }
+        return;
     }
     if (mu_body_decode(&redaction->scratch, entry->update, mu_update_visit, &update)) {
         mask_update(redaction, &update);
@@ -88,6 +94,7 @@ void
 mu_redact_job_table(struct mu_redaction *redaction, struct mu_state *state)
 {
     mask_update(redaction, &state->jobs.update);
+    mu_redact_text(redaction, &state->jobs.procedures.drill.message);
     for (uint32_t i = 0; i < state->jobs.jobs_count; i++) {
         mask_job(redaction, &state->jobs.jobs[i]);
     }

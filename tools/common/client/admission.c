@@ -26,11 +26,11 @@ static const char *
 action_send(struct mu_tool *tool, const struct mu_admission *admission, const char *action)
 {
     json_t *answer = mu_client_exchange(json_pack(
-        "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*}", "request", "procedure-control", "action", action,
+        "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*, s:s*}", "request", "procedure-control", "action", action,
         "kind", mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
         (json_int_t)admission->owner, "duration_ms",
         (json_int_t)(admission->duration_ms < INT32_MAX ? admission->duration_ms : INT32_MAX),
-        "move", admission->move));
+        "move", admission->move, "drill", admission->drill));
 
     return refusal_take(tool, answer);
 }

@@ -17,6 +17,7 @@ struct mu_admission {
     const char *node;    /* Null: only check for a conflict. */
     int64_t duration_ms; /* After this time, the procedure expires. */
     json_t *move;        /* Of MU_PROCEDURE_BALANCE; borrowed. */
+    const char *drill;   /* The encoded plan of a live drill that the cluster is to direct. */
     int64_t owner;       /* Set by the first request. */
     int64_t since_ms;    /* The daemon's wall clock at the first mu_admission_review(). */
     bool is_started;

@@ -241,6 +241,19 @@ output_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
     json_decref(result);
 }
 
+static volatile sig_atomic_t collected;
+
+/* A live drill outlives this process, but must still get a SIGTERM that was sent here. */
+static void
+on_terminate(int number)
+{
+    if (collected > 0) {
+        (void)kill(collected, number);
+    }
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
+}
+
 /* 'extra' has fields for the result; if it is null, the command runs in text mode. */
 static int
 collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
@@ -253,6 +266,7 @@ collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
          .is_echoed = is_text && !tool->is_yes && isatty(STDIN_FILENO)},
         {.pipe = {-1, -1}, .is_echoed = true}};
     void (*before)(int);
+    void (*before_term)(int);
     int status = 0;
     pid_t child;
 
@@ -277,6 +291,8 @@ collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
         _exit(status);
     }
     before = signal(SIGINT, SIG_IGN);
+    collected = is_text ? 0 : child;
+    before_term = signal(SIGTERM, on_terminate);
     for (size_t i = 0; i < STREAMS_COUNT; i++) {
         mu_text_buffer_init(&streams[i].text, &tool->arena);
         (void)close(streams[i].pipe[1]);
@@ -288,6 +304,7 @@ collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
     (void)close(streams[ERR].pipe[0]);
     status = mu_spawn_exit_status(mu_spawn_wait(child, MU_SPAWN_NO_TIMEOUT));
     (void)signal(SIGINT, before);
+    (void)signal(SIGTERM, before_term);
     if (child < 0) {
         return mu_tool_fail(tool, "cannot start a process: %s",
                             strerror(-child));

@@ -8,31 +8,37 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
-#include "base/seconds.h"
+#include "api/procedure_request.h"
 #include "base/time.h"
+#include "procedure/drill_override.h"
+#include "replica/body.h"
+#include "replica/feature.h"
+#include "sched/sched.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
-#include "tools/common/client/live.h"
 #include "tools/common/client/request.h"
+#include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_edit.h"
 #include "tools/muster/node/drain_role.h"
 
-enum { TIMEOUT_MS = 600000, POLL_MS = 200, EVENTS_COUNT_MAX = 2000 };
-
-/* What a wait is for. */
-enum goal {
-    GOAL_AWAY,    /* The services run without the origin. */
-    GOAL_READY,   /* The origin can take its services back. */
-    GOAL_HOME,    /* The services run where they did before. */
-    GOAL_HEALTHY, /* As HOME, and the status reports no problem. */
+enum {
+    TIMEOUT_MS = 600000,
+    POLL_MS = 200,
+    STEP_GRACE_MS = 30000, /* For the cluster to make a step that is due. */
+    EVENTS_COUNT_MAX = 2000,
 };
+
+static const char CHANGED[] = "cannot start the drill: the configuration has changed since the "
+                              "preview; run the command again";
 
 static volatile sig_atomic_t is_interrupted;
 
@@ -61,7 +67,8 @@ is_failure(const struct mu_live_drill *drill, const json_t *event)
     return operation && !mu_field_is_true(operation, "ok") &&
            !(mu_field_is(operation, "task", "monitor") &&
              mu_field_number(operation, "interval") == 0) &&
-           !(drill->method == MU_LIVE_DRILL_FENCE && mu_field_is(event, "resource", drill->origin));
+           !(drill->record.method == MU_DRILL_FENCE &&
+             mu_field_is(event, "resource", drill->record.origin));
 }
 
 static void
@@ -113,76 +120,6 @@ observe(struct mu_live_drill *drill)
     return true;
 }
 
-/* Returns the nodes that run 'service', as the keys of a new object. */
-static json_t *
-nodes_observe(const json_t *status, const struct mu_live_drill_service *service)
-{
-    json_t *nodes = json_object();
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
-        if (mu_text_is_instance(mu_field_text(one, "id"), service->id) &&
-            (mu_field_is(one, "state", "promoted") ||
-             (!service->is_promoted &&
-              (mu_field_is(one, "state", "started") || mu_field_is(one, "state", "unpromoted"))))) {
-            const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
-
-            (void)json_object_set_new(nodes, node, json_true());
-        }
-    }
-    return nodes;
-}
-
-/* Returns whether 'node' has a transient promotion score that permits a promotion. */
-static bool
-has_score(const json_t *status, const char *node, const char *id)
-{
-    const json_t *attributes = json_object_get(mu_live_node(status, node), "attributes");
-    char name[512];
-    int32_t score;
-
-    mu_text_format(name, sizeof(name), "master-%s", id);
-    return mu_field_text(attributes, name) &&
-           mu_text_parse_score(mu_field_text(attributes, name), &score) == 0 && score >= 0;
-}
-
-/* A move outweighs a finite score, so it must wait until the agent accepts the replica again. */
-static bool
-may_return(const struct mu_live_drill *drill, const struct mu_live_drill_service *service)
-{
-    const char *node;
-    json_t *host;
-
-    json_object_foreach(service->home, node, host)
-    {
-        if (service->is_promoted && has_score(drill->before, node, service->id) &&
-            !has_score(drill->status, node, service->id)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool
-is_service_at(const struct mu_live_drill *drill, const struct mu_live_drill_service *service,
-              enum goal goal)
-{
-    json_t *nodes = nodes_observe(drill->status, service);
-    size_t count = json_object_size(nodes);
-    bool is_on_origin = json_object_get(nodes, drill->origin) != NULL;
-    bool is_home;
-
-    (void)json_object_update(nodes, service->home);
-    is_home = count >= json_object_size(service->has_copies ? service->home : nodes);
-    json_decref(nodes);
-    if (goal == GOAL_AWAY) {
-        return (count > 0 || service->is_stopping) && !(service->is_tested && is_on_origin);
-    }
-    return goal == GOAL_READY ? may_return(drill, service) : is_home;
-}
-
 static bool
 was_fenced(const struct mu_live_drill *drill)
 {
@@ -191,7 +128,8 @@ was_fenced(const struct mu_live_drill *drill)
 
     json_object_foreach(drill->events, id, event)
     {
-        if (mu_field_is(event, "kind", "fencing") && mu_field_is(event, "node", drill->origin) &&
+        if (mu_field_is(event, "kind", "fencing") &&
+            mu_field_is(event, "node", drill->record.origin) &&
             mu_field_is_true(json_object_get(event, "operation"), "ok")) {
             return true;
         }
@@ -202,7 +140,8 @@ was_fenced(const struct mu_live_drill *drill)
 static bool
 is_fencing_pending(const struct mu_live_drill *drill)
 {
-    return drill->method == MU_LIVE_DRILL_FENCE && !was_fenced(drill);
+    return drill->record.method == MU_DRILL_FENCE && drill->has_started &&
+           !drill->record.progress.is_fenced && !was_fenced(drill);
 }
 
 static bool
@@ -211,77 +150,61 @@ is_idle(const struct mu_live_drill *drill)
     return mu_field_is_true(json_object_get(drill->status, "cluster"), "idle");
 }
 
-/* Returns what keeps the cluster from 'goal', or null. */
-static const char *
-obstacle_find(const struct mu_live_drill *drill, enum goal goal)
+/* Agents such as pgsql record a failover in permanent node attributes. */
+static struct mu_digest
+digest_make(const struct mu_doc *cib, bool has_attributes)
 {
-    static const char *const texts[] = {[GOAL_AWAY] = "has not failed over",
-                                        [GOAL_READY] = "cannot be promoted on its original node",
-                                        [GOAL_HOME] = "has not returned",
-                                        [GOAL_HEALTHY] = "has not stayed on its original node"};
-    struct mu_arena *arena = &drill->tool->arena;
-    bool is_online = mu_field_is(mu_live_node(drill->status, drill->origin), "state", "online");
-    bool is_fencing = goal == GOAL_AWAY && drill->method == MU_LIVE_DRILL_FENCE;
+    struct mu_doc *copy = mu_doc_copy(cib);
+    const struct mu_doc_element *top = mu_doc_first_named(mu_doc_root(copy), "configuration");
+    const struct mu_doc_element *nodes = has_attributes ? NULL : mu_doc_first_named(top, "nodes");
+    struct mu_digest digest;
 
-    if (is_fencing && !was_fenced(drill)) {
-        return "the node has not been fenced; run \"muster fence history\"";
-    }
-    if (goal != GOAL_AWAY && !is_online) {
-        return mu_text_make(arena, "node \"%s\" is not online; run \"muster status\"",
-                            drill->origin);
-    }
-    for (size_t i = 0; i < drill->services.count; i++) {
-        struct mu_live_drill_service service = drill->services.items[i];
+    for (const struct mu_doc_element *one = nodes; one; one = mu_doc_walk(one, nodes)) {
+        if (mu_doc_is(one, "instance_attributes") && !mu_doc_first_named(one, "rule")) {
+            const struct mu_doc_element *node = mu_doc_parent(one);
 
-        /* A fenced node can rejoin, and get its services back, between two observations. */
-        service.is_tested &= !(is_fencing && (service.has_copies ||
-                                              mu_live_drill_has_left(drill, &service)));
-        if (!is_service_at(drill, &service, goal) ||
-            (goal == GOAL_HOME && mu_live_is_intended(drill->status, "move", service.top))) {
-            return mu_text_make(arena, "resource \"%s\" %s; run \"muster why %s\"", service.id,
-                                texts[goal], service.id);
+            mu_doc_remove(mu_doc_edit(copy, one));
+            one = node;
         }
     }
-    if (goal == GOAL_HEALTHY && !mu_field_is(drill->status, "health", "healthy")) {
-        return "the cluster is not healthy; run \"muster status\"";
-    }
-    return is_idle(drill) ? NULL : "the cluster is not idle; run \"muster status\"";
+    digest = mu_doc_digest(top);
+    mu_doc_free(copy);
+    return digest;
 }
 
-/* An idle cluster can still reach the goal, when a node boots or a replica catches up. That is
- * not awaited after a failure, because a service might be down until the overrides are removed. */
 static bool
-goal_await(struct mu_live_drill *drill, enum goal goal)
+is_original(const struct mu_live_drill *drill, bool has_attributes)
 {
-    struct mu_instant deadline = mu_instant_after(mu_clock_now(), drill->timeout_ms);
-    struct mu_arena *arena = &drill->tool->arena;
+    struct mu_cib_edit edit;
+    bool is_equal;
 
-    while (!is_interrupted) {
-        bool has_failed = json_array_size(drill->findings) > 0;
-        bool is_observed = observe(drill);
-        const char *obstacle = is_observed ? obstacle_find(drill, goal) : "musterd does not respond";
-
-        if (!obstacle) {
-            return true;
-        }
-        if (is_observed && has_failed && is_idle(drill)) {
-            finding_add(drill, obstacle);
-            return false;
-        }
-        if (mu_instant_is_due(deadline, mu_clock_now())) {
-            finding_add(drill, mu_text_make(arena, "timed out after %s (see --timeout): %s",
-                                            mu_seconds_format(arena, drill->timeout_ms), obstacle));
-            return false;
-        }
-        if (is_observed && mu_instant_is_due(drill->renewal, mu_clock_now()) &&
-            ((drill->resource && mu_live_drill_find_override(drill, drill->resource)) ||
-             mu_live_drill_hold(drill, drill->held))) {
-            finding_add(drill, "cannot renew the drill's overrides; run \"muster status\"");
-            return false;
-        }
-        (void)poll(NULL, 0, POLL_MS);
+    if (mu_cib_edit_open(drill->tool, false, &edit)) {
+        return false;
     }
-    return false;
+    is_equal = mu_digest_is_equal(digest_make(drill->original, has_attributes),
+                                  digest_make(edit.doc, has_attributes));
+    mu_cib_edit_close(&edit);
+    return is_equal;
+}
+
+/* Returns where each service runs now, or null. */
+static struct mu_drill_nodes *
+placement_fetch(const struct mu_live_drill *drill)
+{
+    struct mu_arena *arena = &drill->tool->arena;
+    const struct mu_drill_record *record = &drill->record;
+    struct mu_drill_nodes *nodes = mu_arena_new(arena, struct mu_drill_nodes, record->services_count);
+    const struct mu_snapshot *snapshot;
+    const struct mu_plan *plan;
+
+    if (mu_snapshot_get(drill->tool, &snapshot)) {
+        return NULL;
+    }
+    plan = mu_sched_plan(arena, snapshot, MU_SCHED_STATE);
+    for (uint32_t i = 0; i < record->services_count; i++) {
+        nodes[i] = mu_drill_step_list_nodes(arena, snapshot, plan, &record->services[i], false);
+    }
+    return nodes;
 }
 
 /* ---- The report file ------------------------------------------------------------------ */
@@ -330,8 +253,9 @@ path_choose(struct mu_live_drill *drill)
     drill->path = mu_arguments_text(tool, "--output");
     if (!drill->path) {
         drill->path = mu_text_make(&tool->arena, "muster-drill-%.64s-%.10s-%.2s%.2s%.2s.%s",
-                                   drill->resource ? drill->resource : drill->origin, now, now + 11,
-                                   now + 14, now + 17, tool->is_json ? "json" : "txt");
+                                   *drill->record.resource ? drill->record.resource
+                                                           : drill->record.origin,
+                                   now, now + 11, now + 14, now + 17, tool->is_json ? "json" : "txt");
     }
     return access(drill->path, F_OK) == 0
                ? mu_tool_fail(tool, "file \"%s\" already exists; specify another with --output",
@@ -339,39 +263,237 @@ path_choose(struct mu_live_drill *drill)
                : MU_TOOL_OK;
 }
 
-/* ---- The phases ----------------------------------------------------------------------- */
+/* ---- Following ------------------------------------------------------------------------ */
 
 static void
-phase_finish(struct mu_live_drill *drill, int phase, bool is_complete)
+effect_set(struct mu_live_drill *drill, int phase, uint32_t service, struct mu_drill_nodes nodes)
 {
-    bool is_observed = is_complete || observe(drill);
+    drill->phases[phase].effects[service].reached = mu_live_drill_join(&drill->tool->arena, nodes);
+    drill->phases[phase].effects[service].reached_count = nodes.count;
+}
 
-    is_observed &= !is_fencing_pending(drill); /* The state of an unclean node is unknown. */
-    drill->phases[phase].ended_ms = mu_tool_now_ms();
-    drill->phases[phase].is_complete = is_complete;
-    drill->phases[phase].is_settled = is_idle(drill);
-    for (size_t i = 0; is_observed && i < drill->services.count; i++) {
-        struct mu_live_drill_service *service = &drill->services.items[i];
-        json_t *nodes = nodes_observe(drill->status, service);
+/* The coordinator's clock can differ from this node's, which dates the events. */
+static void
+failover_finish(struct mu_live_drill *drill)
+{
+    const struct mu_drill_progress *progress = &drill->record.progress;
+    const struct mu_drill_outcome *outcome = &progress->outcomes[MU_DRILL_LEAVING];
+    struct mu_live_drill_phase *phase = &drill->phases[MU_LIVE_DRILL_FAILOVER];
+    const int64_t now_ms = mu_tool_now_ms();
 
-        service->effects[phase].reached = mu_live_drill_join(&drill->tool->arena, nodes);
-        json_decref(nodes);
+    phase->ended_ms = outcome->ended_ms < now_ms ? outcome->ended_ms : now_ms;
+    phase->ended_ms = phase->ended_ms > drill->polled_ms ? phase->ended_ms : drill->polled_ms;
+    phase->is_complete = outcome->cause == MU_DRILL_CAUSE_COMPLETED;
+    phase->is_settled = outcome->was_idle;
+    /* The state of an unclean node is unknown. */
+    for (uint32_t i = 0; !is_fencing_pending(drill) && i < drill->record.services_count; i++) {
+        effect_set(drill, MU_LIVE_DRILL_FAILOVER, i, drill->record.services[i].away);
+    }
+    (void)report_save(drill);
+    if (progress->stage == MU_DRILL_AWAY || progress->outcomes[MU_DRILL_AWAY].ended_ms != 0) {
+        mu_tool_say(drill->tool, "failing back to node \"%s\"", drill->record.origin);
+        drill->phases[MU_LIVE_DRILL_FAILBACK].started_ms = phase->ended_ms;
     }
 }
 
-static bool
-overrides_set(struct mu_live_drill *drill, int phase)
+/* Copies 'next', and reports the stages that have ended. */
+static void
+record_take(struct mu_live_drill *drill, struct mu_drill_record next, struct mu_arena *scratch)
 {
-    if (mu_live_drill_hold(drill, phase)) {
-        finding_add(drill, "cannot change the configuration; the drill's overrides expire by "
-                           "themselves; run \"muster status\"");
-        return false;
+    const struct mu_span bytes = mu_body_encode(scratch, mu_drill_record_visit, &next);
+    enum mu_drill_stage stage = drill->record.progress.stage;
+
+    (void)mu_body_decode(&drill->tool->arena, bytes, mu_drill_record_visit, &drill->record);
+    events_fetch(drill);
+    for (; stage < next.progress.stage; stage++) {
+        const char *finding = mu_live_drill_describe_outcome(drill, stage);
+
+        if (finding) {
+            finding_add(drill, finding);
+        }
+        if (stage == MU_DRILL_LEAVING) {
+            failover_finish(drill);
+        }
     }
-    return true;
 }
 
 static int
-failover_start(struct mu_live_drill *drill)
+overrides_apply(struct mu_cib_edit *edit, void *context)
+{
+    const struct mu_live_drill *drill = context;
+    struct mu_report report;
+
+    /* Without a stored admission, this lets only one of two simultaneous drills start. */
+    if (!drill->has_started && drill->record.progress.stage == MU_DRILL_LEAVING &&
+        !mu_digest_is_equal(digest_make(drill->original, true), digest_make(edit->doc, true))) {
+        return mu_tool_fail(edit->tool, "%s", CHANGED);
+    }
+    mu_report_init(&report, &edit->tool->arena);
+    if (mu_drill_override_apply(&drill->record, edit->doc, &report)) {
+        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+        return MU_TOOL_FAILED;
+    }
+    return MU_TOOL_OK;
+}
+
+/* Makes a step of a drill that the cluster does not direct. Fails only if the drill cannot start. */
+static int
+step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_snapshot *snapshot)
+{
+    struct mu_drill_step_input input = {
+        .snapshot = snapshot, .is_idle = is_idle(drill), .is_fenced = was_fenced(drill)};
+    struct mu_drill_record next = drill->record;
+    enum mu_drill_step step;
+
+    next.progress.is_aborted |= is_interrupted != 0;
+    step = mu_drill_step(&scratch->arena, &input, &next);
+    if (step == MU_DRILL_STEP_EDIT) {
+        const struct mu_tool_voice voice = mu_tool_hush(scratch);
+        const int code = mu_cib_edit_run(scratch, overrides_apply, drill);
+
+        mu_tool_speak(scratch, voice);
+        if (code && !drill->has_started) {
+            return code;
+        }
+        input.is_refused = code != MU_TOOL_OK;
+        input.is_edited = !input.is_refused;
+        step = mu_drill_step(&scratch->arena, &input, &next);
+    }
+    if (step == MU_DRILL_STEP_STORE) {
+        next.progress.serial++;
+        record_take(drill, next, &scratch->arena);
+        (void)mu_admission_request(drill->tool, &drill->admission);
+    }
+    return MU_TOOL_OK;
+}
+
+/* The cluster discards its record when a member of release 0.3 joins; the command then goes on. */
+static int
+drill_poll(struct mu_live_drill *drill)
+{
+    const int64_t now_ms = mu_tool_now_ms();
+    struct mu_tool scratch = *drill->tool;
+    const struct mu_snapshot *snapshot;
+    struct mu_state *state;
+    uint32_t coordinator;
+    int code = MU_TOOL_OK;
+
+    mu_arena_init(&scratch.arena, (size_t)1 << 32);
+    snapshot = drill->may_be_stored ? mu_snapshot_try(&scratch, STEP_GRACE_MS, &state, &coordinator) : NULL;
+    if (snapshot && state->jobs.procedures.drill.owner == drill->record.owner) {
+        const struct mu_drill_record *stored = &state->jobs.procedures.drill;
+
+        if (!drill->is_stored || stored->progress.serial != drill->record.progress.serial) {
+            record_take(drill, *stored, &scratch.arena);
+        }
+        drill->is_stored = true;
+        if (is_interrupted && !stored->progress.is_aborted) {
+            struct mu_admission admission = drill->admission;
+
+            mu_admission_release(&scratch, &admission, MU_PROCEDURE_CANCEL);
+        }
+    } else if (snapshot ? !drill->is_stored || mu_state_level(state) < MU_FEATURE_PROCEDURE
+                        : !drill->may_be_stored && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
+        drill->is_stored = false;
+        code = step_run(drill, &scratch, snapshot);
+    }
+    drill->polled_ms = snapshot ? now_ms : drill->polled_ms;
+    mu_arena_done(&scratch.arena);
+    return code;
+}
+
+/* A fencing waits until the overrides of the failover are in force. */
+static int
+failover_announce(struct mu_live_drill *drill)
+{
+    const struct mu_drill_record *record = &drill->record;
+    int code = MU_TOOL_OK;
+
+    if (record->method == MU_DRILL_FENCE) {
+        struct mu_tool_voice voice;
+
+        if (record->progress.stage != MU_DRILL_LEAVING || record->progress.is_aborted || is_interrupted) {
+            return MU_TOOL_OK;
+        }
+        voice = mu_tool_hush(drill->tool);
+        code = mu_request_send(drill->tool, "fence", (const char *[]){"node", record->origin, NULL});
+        mu_tool_speak(drill->tool, voice);
+    }
+    drill->has_started = !code;
+    if (!code) {
+        mu_tool_say(drill->tool, "failing over from node \"%s\"", record->origin);
+    }
+    if (!code && !drill->is_stored) {
+        mu_tool_warn(drill->tool, "the drill fails back only while this command runs; see RECOVERY in "
+                                  "muster-drill-live(8)");
+    }
+    return code;
+}
+
+/* Fails only if the drill cannot start. */
+static int
+drill_follow(struct mu_live_drill *drill)
+{
+    const struct mu_drill_progress *progress = &drill->record.progress;
+    struct mu_instant changed = mu_clock_now();
+    bool was_interrupted = false;
+    int refusal = MU_TOOL_OK;
+
+    while (progress->stage != MU_DRILL_DONE) {
+        const uint32_t serial = progress->serial;
+        const int code = observe(drill) ? drill_poll(drill) : MU_TOOL_OK;
+
+        if (code) {
+            return code;
+        }
+        if (!drill->has_started && !refusal && progress->is_applied) {
+            refusal = failover_announce(drill);
+        }
+        if (refusal) {
+            is_interrupted = 1;
+        }
+        if (serial != progress->serial || (is_interrupted && !was_interrupted)) {
+            changed = mu_clock_now();
+            was_interrupted = is_interrupted;
+        } else if (mu_clock_now().ms - changed.ms - STEP_GRACE_MS >
+                   (was_interrupted ? 0 : drill->record.timeout_ms)) {
+            finding_add(drill, "timed out: the cluster reports no progress, and might continue the "
+                               "drill later; run \"muster status\"");
+            break;
+        } else {
+            (void)poll(NULL, 0, POLL_MS);
+        }
+    }
+    return refusal;
+}
+
+/* ---- The command ---------------------------------------------------------------------- */
+
+/* The command can follow a stored record only if it can read the cluster's state. */
+static int
+drill_submit(struct mu_live_drill *drill)
+{
+    struct mu_tool *tool = drill->tool;
+    struct mu_admission *admission = &drill->admission;
+    const char *conflict;
+    struct mu_state *state;
+    uint32_t coordinator;
+
+    drill->may_be_stored = mu_snapshot_try(tool, STEP_GRACE_MS, &state, &coordinator) != NULL;
+    drill->record.owner = (uint64_t)admission->owner;
+    drill->record.message = tool->message ? tool->message : tool->line;
+    admission->node = drill->record.origin;
+    admission->duration_ms = MU_DRILL_LIFETIME_MS * 3 / 4; /* It must not outlast the overrides. */
+    admission->drill =
+        drill->may_be_stored ? mu_procedure_request_encode_drill(drill->record, &tool->arena) : NULL;
+    conflict = mu_admission_request(tool, admission);
+    admission->drill = NULL;
+    return conflict ? mu_tool_fail(tool, "cannot start the drill: %s; see \"muster status\"", conflict)
+                    : MU_TOOL_OK;
+}
+
+static int
+drill_run(struct mu_live_drill *drill)
 {
     /* The file can have appeared while the command waited for the confirmation. */
     int fd = open(drill->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
@@ -383,23 +505,18 @@ failover_start(struct mu_live_drill *drill)
     (void)close(fd);
     drill->verdict = "incomplete";
     drill->events_ms = drill->phases[MU_LIVE_DRILL_FAILOVER].started_ms = mu_tool_now_ms();
-    code = report_save(drill);
-    for (size_t i = 0; i < drill->services.count && !code; i++) {
-        const struct mu_live_drill_service *service = &drill->services.items[i];
-        const char *home = json_object_iter_key(json_object_iter(service->home));
+    code = is_original(drill, true) ? report_save(drill) : mu_tool_fail(drill->tool, "%s", CHANGED);
+    for (size_t i = 0; i < drill->record.services_count && !code; i++) {
+        const struct mu_drill_service *service = &drill->record.services[i];
 
-        /* If the drill is killed, the role returns just when the overrides have expired. */
-        if (service->needs_stop && home) {
-            mu_drain_role_mark(drill->tool, drill->origin, service->id, home);
+        /* After an abort, the role can return when the overrides are gone. */
+        if (service->needs_stop) {
+            mu_drain_role_mark(drill->tool, drill->record.origin, service->id,
+                               service->home.items[0].name);
         }
     }
-    code = code ? code : mu_live_drill_hold(drill, MU_LIVE_DRILL_FAILOVER);
-    if (!code && drill->method == MU_LIVE_DRILL_FENCE) {
-        struct mu_tool_voice voice = mu_tool_hush(drill->tool);
-
-        code = mu_request_send(drill->tool, "fence", (const char *[]){"node", drill->origin, NULL});
-        mu_tool_speak(drill->tool, voice);
-    }
+    code = code ? code : drill_submit(drill);
+    code = code ? code : drill_follow(drill);
     if (code) {
         (void)unlink(drill->path);
     }
@@ -407,25 +524,27 @@ failover_start(struct mu_live_drill *drill)
 }
 
 static void
-failback_run(struct mu_live_drill *drill)
+failback_finish(struct mu_live_drill *drill)
 {
-    bool is_complete;
+    const struct mu_instant deadline = mu_instant_after(mu_clock_now(), drill->record.timeout_ms);
+    const struct mu_drill_progress *progress = &drill->record.progress;
+    struct mu_live_drill_phase *phase = &drill->phases[MU_LIVE_DRILL_FAILBACK];
+    const struct mu_drill_nodes *nodes;
 
-    mu_tool_say(drill->tool, "failing back to node \"%s\"", drill->origin);
-    drill->phases[MU_LIVE_DRILL_FAILBACK].started_ms =
-        drill->phases[MU_LIVE_DRILL_FAILOVER].ended_ms;
-    is_complete = overrides_set(drill, MU_LIVE_DRILL_BETWEEN) && goal_await(drill, GOAL_READY);
-    for (size_t i = 0; i < drill->services.count; i++) {
-        struct mu_live_drill_service *service = &drill->services.items[i];
-
-        service->is_returning = !service->has_copies && !is_service_at(drill, service, GOAL_HOME);
+    while (!(observe(drill) && mu_field_is(drill->status, "health", "healthy")) && !is_interrupted &&
+           !progress->is_aborted && json_array_size(drill->findings) == 0) {
+        if (mu_instant_is_due(deadline, mu_clock_now())) {
+            finding_add(drill, "the cluster is not healthy after --timeout; run \"muster status\"");
+        }
+        (void)poll(NULL, 0, POLL_MS);
     }
-    is_complete = is_complete && overrides_set(drill, MU_LIVE_DRILL_FAILBACK) &&
-                  goal_await(drill, GOAL_HOME);
-    if (overrides_set(drill, MU_LIVE_DRILL_PHASES) && is_complete) {
-        (void)goal_await(drill, GOAL_HEALTHY);
+    nodes = placement_fetch(drill);
+    phase->ended_ms = mu_tool_now_ms();
+    phase->is_complete = progress->outcomes[MU_DRILL_RETURNING].cause == MU_DRILL_CAUSE_COMPLETED;
+    phase->is_settled = is_idle(drill);
+    for (uint32_t i = 0; nodes && i < drill->record.services_count; i++) {
+        effect_set(drill, MU_LIVE_DRILL_FAILBACK, i, nodes[i]);
     }
-    phase_finish(drill, MU_LIVE_DRILL_FAILBACK, is_complete);
 }
 
 static int
@@ -434,13 +553,24 @@ drill_finish(struct mu_live_drill *drill)
     bool has_passed;
     int code;
 
-    drill->is_restored = mu_live_drill_is_original(drill);
+    if (drill->record.progress.has_failure && json_array_size(drill->findings) == 0) {
+        finding_add(drill, "an operation has failed; run \"muster history\"");
+    }
+    if (drill->phases[MU_LIVE_DRILL_FAILBACK].started_ms != 0) {
+        failback_finish(drill);
+    }
+    if (is_fencing_pending(drill)) {
+        finding_add(drill, "the fencing is still pending, and cannot be withdrawn: the node is reset "
+                           "as soon as a fence device works; see RECOVERY in muster-drill-live(8)");
+    }
+    drill->is_restored = is_original(drill, false);
     if (!drill->is_restored) {
         finding_add(drill, "the configuration is not confirmed to be as before the drill; run "
                            "\"muster revisions\"");
     }
-    drill->verdict = is_interrupted ? "interrupted" : "failed";
-    if (is_interrupted) {
+    drill->verdict = "failed";
+    if (is_interrupted || drill->record.progress.is_aborted) {
+        drill->verdict = "interrupted";
         finding_add(drill, "interrupted: resources are not moved back; run \"muster status\"");
     }
     has_passed = json_array_size(drill->findings) == 0;
@@ -466,23 +596,9 @@ drill_execute(struct mu_live_drill *drill)
     (void)signal(SIGPIPE, SIG_IGN);
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
-    code = failover_start(drill);
-    if (code) {
-        return code;
-    }
-    mu_tool_say(drill->tool, "failing over from node \"%s\"", drill->origin);
-    phase_finish(drill, MU_LIVE_DRILL_FAILOVER, goal_await(drill, GOAL_AWAY));
-    (void)report_save(drill);
-    if (is_fencing_pending(drill)) {
-        finding_add(drill, "the fencing is still pending, and cannot be withdrawn: the node is reset "
-                           "as soon as a fence device works; see RECOVERY in muster-drill-live(8)");
-    }
-    if (is_fencing_pending(drill) || is_interrupted) {
-        (void)overrides_set(drill, MU_LIVE_DRILL_PHASES);
-    } else {
-        failback_run(drill);
-    }
-    return drill_finish(drill);
+    (void)prctl(PR_SET_PDEATHSIG, 0); /* With --format json, a killed parent must not abort it. */
+    code = drill_run(drill);
+    return code ? code : drill_finish(drill);
 }
 
 /* The cluster is checked again, because the answer can take any time. */
@@ -490,6 +606,7 @@ static int
 drill_confirm(struct mu_live_drill *drill)
 {
     struct mu_tool *tool = drill->tool;
+    const struct mu_drill_nodes *nodes;
     int code;
 
     if (tool->is_yes) {
@@ -501,10 +618,14 @@ drill_confirm(struct mu_live_drill *drill)
                                   "prompt, use --yes");
     }
     code = mu_live_drill_check_cluster(drill);
-    return !code && obstacle_find(drill, GOAL_HOME)
-               ? mu_tool_fail(tool, "cannot start the drill: resources have moved since the "
-                                    "preview; run the command again")
-               : code;
+    nodes = code ? NULL : placement_fetch(drill);
+    for (uint32_t i = 0; !code && i < drill->record.services_count; i++) {
+        if (!nodes || !mu_drill_step_is_home(&drill->record.services[i], nodes[i])) {
+            code = mu_tool_fail(tool, "cannot start the drill: resources have moved since the "
+                                      "preview; run the command again");
+        }
+    }
+    return code;
 }
 
 static int
@@ -524,23 +645,71 @@ drill_prepare(struct mu_live_drill *drill, const char *name)
     return code ? code : path_choose(drill);
 }
 
+static bool
+has_start_option(const struct mu_tool *tool)
+{
+    return mu_arguments_has(tool, "--fence") || mu_arguments_has(tool, "--allow-stop") ||
+           mu_arguments_has(tool, "--output") || tool->message;
+}
+
+static int
+drill_abort(struct mu_tool *tool, int argc)
+{
+    const struct mu_drill_record *record;
+    struct mu_state *state;
+    uint32_t coordinator;
+    json_t *result = NULL;
+    int code;
+
+    if (argc > 0 || has_start_option(tool) || tool->is_full) {
+        return mu_tool_usage(tool, "--abort takes no argument and no option of a new drill");
+    }
+    if (tool->file || tool->draft) {
+        return mu_error_needs_cluster(tool);
+    }
+    code = mu_snapshot_get_state(tool, &state, &coordinator);
+    if (code) {
+        return code;
+    }
+    if (!mu_procedure_has_drill(&state->jobs.procedures)) {
+        return mu_tool_fail(tool, "the cluster directs no live drill; if a command directs one, "
+                                  "interrupt that command");
+    }
+    record = &state->jobs.procedures.drill;
+    if (!tool->is_dry_run) {
+        code = mu_client_ask(tool,
+                             json_pack("{s:s, s:s, s:s, s:I}", "request", "procedure-control", "action",
+                                       "cancel", "kind", "drill", "owner", (json_int_t)record->owner),
+                             &result);
+        json_decref(result);
+    }
+    if (!code) {
+        mu_tool_say(tool, "%s the live drill on node \"%s\"; resources are not moved back",
+                    tool->is_dry_run ? "would abort" : "aborting", record->origin);
+    }
+    return code;
+}
+
 bool
 mu_live_drill_is_requested(const struct mu_tool *tool)
 {
-    return mu_arguments_has(tool, "--live") || mu_arguments_has(tool, "--fence") ||
-           mu_arguments_has(tool, "--allow-stop") || mu_arguments_has(tool, "--output") ||
-           tool->message;
+    return mu_arguments_has(tool, "--live") || mu_arguments_has(tool, "--abort") ||
+           has_start_option(tool);
 }
 
 int
 mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_live_drill drill = {.tool = tool,
-                                  .timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : TIMEOUT_MS,
-                                  .admission.kind = MU_PROCEDURE_DRILL,
-                                  .verdict = "planned"};
+    struct mu_live_drill drill = {
+        .tool = tool,
+        .record = {.resource = "", .timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : TIMEOUT_MS},
+        .admission.kind = MU_PROCEDURE_DRILL,
+        .verdict = "planned"};
     int code;
 
+    if (mu_arguments_has(tool, "--abort")) {
+        return drill_abort(tool, argc);
+    }
     if (!mu_arguments_has(tool, "--live")) {
         return mu_tool_usage(tool, "--fence, --allow-stop, --output and --message require --live");
     }
@@ -557,11 +726,10 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
     tool->timeout_ms = -1; /* A short limit for the waits must not cut the cleanup short. */
     drill.versions = json_object();
     drill.events = json_object();
-    drill.expiries = json_object();
     drill.findings = json_array();
     code = drill_prepare(&drill, argv[0]);
-    for (size_t i = 0; i < drill.services.count && !code; i++) {
-        const struct mu_live_drill_service *service = &drill.services.items[i];
+    for (size_t i = 0; i < drill.record.services_count && !code; i++) {
+        const struct mu_drill_service *service = &drill.record.services[i];
 
         if (service->needs_stop || (service->is_promoted && service->is_tested)) {
             mu_drain_role_warn_mixed(tool, true);
@@ -575,12 +743,8 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
         code = code ? code : drill_execute(&drill);
         mu_admission_release(tool, &drill.admission, MU_PROCEDURE_FINISH);
     }
-    for (size_t i = 0; i < drill.services.count; i++) {
-        json_decref(drill.services.items[i].home);
-    }
     json_decref(drill.versions);
     json_decref(drill.events);
-    json_decref(drill.expiries);
     json_decref(drill.findings);
     json_decref(drill.before);
     json_decref(drill.status);

@@ -7,9 +7,11 @@
 #include "crm/edit.h"
 #include "explain/annotate.h"
 #include "model/params.h"
+#include "procedure/drill_override.h"
 #include "sched/intent.h"
 #include "show/hazard.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
@@ -107,7 +109,7 @@ fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot 
     bool works;
 
     mu_config_options_at(snapshot->config, snapshot->now_ms, &options, NULL);
-    if (mu_field_is(cluster, "local", drill->origin)) {
+    if (mu_field_is(cluster, "local", drill->record.origin)) {
         return "the command runs on that node; run it on another node";
     }
     if (!options.fencing_enabled) {
@@ -120,15 +122,15 @@ fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot 
         return "Corosync's votes are unknown; try again later";
     }
     lost = mu_arena_new(&drill->tool->arena, bool, votes->nodes_count);
-    if (mu_votes_find(votes, drill->origin) != MU_CONFIG_NONE) {
-        lost[mu_votes_find(votes, drill->origin)] = true;
+    if (mu_votes_find(votes, drill->record.origin) != MU_CONFIG_NONE) {
+        lost[mu_votes_find(votes, drill->record.origin)] = true;
     }
     if (!mu_votes_keep_quorum(votes, lost)) {
         return "the other nodes would lose quorum; omit --fence";
     }
     machines = machines_ask(drill->tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING});
     nodes = machines ? mu_fence_answers_judge(machines) : NULL;
-    works = mu_field_is_true(mu_field_find(nodes, "node", drill->origin), "can_be_fenced");
+    works = mu_field_is_true(mu_field_find(nodes, "node", drill->record.origin), "can_be_fenced");
     json_decref(nodes);
     json_decref(machines);
     return works ? NULL : "no working fence device was found; run \"muster fence check\"";
@@ -138,7 +140,7 @@ static void
 fencing_warn(const struct mu_live_drill *drill)
 {
     json_t *jobs = mu_job_look_running(drill->tool);
-    json_t *losses = mu_job_loss_of(jobs, drill->origin);
+    json_t *losses = mu_job_loss_of(jobs, drill->record.origin);
 
     mu_tool_warn(drill->tool, "a fencing cannot be withdrawn: if it fails, the node stays unclean "
                               "until you repair the fence device or power the node off");
@@ -146,7 +148,7 @@ fencing_warn(const struct mu_live_drill *drill)
         mu_tool_warn(drill->tool,
                      "the fencing kills the jobs that run on node \"%s\"; to list them, run "
                      "\"muster simulate node-down %s\"",
-                     drill->origin, drill->origin);
+                     drill->record.origin, drill->record.origin);
     }
     json_decref(losses);
     json_decref(jobs);
@@ -158,18 +160,18 @@ node_choose(struct mu_live_drill *drill, const json_t *node, const struct mu_for
     bool is_fenced = mu_arguments_has(drill->tool, "--fence");
     const char *obstacle;
 
-    drill->origin = mu_field_text(node, "name");
-    drill->method = is_fenced ? MU_LIVE_DRILL_FENCE : MU_LIVE_DRILL_STANDBY;
+    drill->record.origin = mu_field_text(node, "name");
+    drill->record.method = is_fenced ? MU_DRILL_FENCE : MU_DRILL_STANDBY;
     if (!mu_field_is(node, "state", "online")) {
         return mu_tool_fail(drill->tool, REFUSED "the state of node \"%s\" is %s; expected online",
-                            drill->origin, mu_field_text(node, "state"));
+                            drill->record.origin, mu_field_text(node, "state"));
     }
     obstacle = is_fenced ? fence_obstacle_find(drill, now->snapshot) : NULL;
     if (is_fenced && !obstacle) {
         fencing_warn(drill);
     }
     return obstacle ? mu_tool_fail(drill->tool, "cannot fence node \"%s\" for a drill: %s",
-                                   drill->origin, obstacle)
+                                   drill->record.origin, obstacle)
                     : MU_TOOL_OK;
 }
 
@@ -178,10 +180,19 @@ forecast_make(const struct mu_live_drill *drill, const struct mu_doc *cib, int p
               struct mu_forecast *ret_forecast)
 {
     struct mu_doc *changed = mu_doc_copy(cib);
-    int code = mu_live_drill_add_overrides(drill, phase, NULL, changed);
+    struct mu_drill_record record = drill->record;
+    struct mu_report report;
+    int code = MU_TOOL_FAILED;
 
-    code = code ? code : mu_forecast_make(drill->tool, changed, ret_forecast);
-    ret_forecast->is_promoted = drill->is_promotable;
+    record.progress.stage = phase == MU_LIVE_DRILL_FAILOVER ? MU_DRILL_LEAVING : MU_DRILL_RETURNING;
+    record.progress.until_ms = mu_tool_now_ms() + INT32_MAX;
+    mu_report_init(&report, &drill->tool->arena);
+    if (mu_drill_override_apply(&record, changed, &report)) {
+        mu_diagnostic_report(drill->tool, NULL, "", &report, true);
+    } else {
+        code = mu_forecast_make(drill->tool, changed, ret_forecast);
+    }
+    ret_forecast->is_promoted = drill->record.is_promotable;
     mu_doc_free(changed);
     return code;
 }
@@ -202,61 +213,43 @@ resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_d
     if (mu_arguments_has(tool, "--fence")) {
         return mu_tool_usage(tool, "--fence requires a node, but \"%s\" is a resource", name);
     }
-    drill->resource = config->resources[mu_config_outermost(config, index)].id;
-    drill->is_promotable = forecast.is_promoted = mu_edit_promotable(cib, drill->resource) != NULL;
-    drill->origin = mu_forecast_place(&forecast, name, false);
-    if (!drill->origin) {
+    drill->record.resource = config->resources[mu_config_outermost(config, index)].id;
+    drill->record.is_promotable = forecast.is_promoted = mu_edit_promotable(cib, drill->record.resource) != NULL;
+    drill->record.origin = mu_forecast_place(&forecast, name, false);
+    if (!drill->record.origin) {
         return mu_tool_fail(tool, REFUSED "resource \"%s\" is not %s; run \"muster why %s\"", name,
-                            drill->is_promotable ? "promoted" : "running", name);
+                            drill->record.is_promotable ? "promoted" : "running", name);
     }
-    if (!drill->is_promotable && mu_intent_has_copies(config, index)) {
+    if (!drill->record.is_promotable && mu_intent_has_copies(config, index)) {
         return mu_tool_fail(tool, REFUSED "resource \"%s\" is cloned, and has no role that fails "
                                           "over; specify a node", name);
     }
-    drill->method = MU_LIVE_DRILL_BAN;
+    drill->record.method = MU_DRILL_BAN;
     code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &forecast);
-    drill->target = code ? NULL : mu_forecast_place(&forecast, drill->resource, true);
-    if (drill->target) {
-        drill->method = MU_LIVE_DRILL_MOVE;
+    drill->record.target = code ? NULL : mu_forecast_place(&forecast, drill->record.resource, true);
+    if (drill->record.target) {
+        drill->record.method = MU_DRILL_MOVE;
         code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &forecast);
-        if (!code && mu_forecast_is_at(&forecast, drill->resource, drill->origin, true)) {
-            drill->method = MU_LIVE_DRILL_BAN;
+        if (!code && mu_forecast_is_at(&forecast, drill->record.resource, drill->record.origin, true)) {
+            drill->record.method = MU_DRILL_BAN;
         }
     }
     return code;
 }
 
-/* Returns {NODE: HOST} for the instances of a service; a new reference. */
-static json_t *
-nodes_list(const struct mu_forecast *forecast, const struct mu_live_drill_service *service,
-           bool is_after)
+static struct mu_drill_nodes
+nodes_list(const struct mu_forecast *forecast, const struct mu_drill_service *service, bool is_after)
 {
-    const struct mu_snapshot *snapshot = forecast->snapshot;
-    const struct mu_plan *plan = forecast->plan;
-    const struct mu_plan_placement *all = is_after ? plan->after : plan->before;
-    uint32_t count = is_after ? plan->after_count : plan->before_count;
-    uint32_t primitive = mu_config_find_resource(snapshot->config, service->id);
-    json_t *nodes = json_object();
-
-    for (uint32_t i = 0; i < count; i++) {
-        if (all[i].primitive == primitive && all[i].node != MU_PLAN_NONE &&
-            (service->is_promoted ? all[i].role == MU_ROLE_PROMOTED
-                                  : all[i].role > MU_ROLE_STOPPED)) {
-            uint32_t host = mu_intent_host(snapshot, all, count, &all[i]);
-
-            (void)json_object_set_new(nodes, snapshot->status->nodes[all[i].node].name,
-                                      json_string(snapshot->status->nodes[host].name));
-        }
-    }
-    return nodes;
+    return mu_drill_step_list_nodes(forecast->arena, forecast->snapshot, forecast->plan, service,
+                                    is_after);
 }
 
 static void
-service_add(struct mu_live_drill *drill, const struct mu_forecast *now, uint32_t index,
+service_add(struct mu_drill_record *record, const struct mu_forecast *now, uint32_t index,
             bool is_promoted)
 {
     const struct mu_config *config = now->snapshot->config;
-    struct mu_live_drill_service service = {
+    struct mu_drill_service service = {
         .id = config->resources[index].id,
         .top = config->resources[mu_config_outermost(config, index)].id,
         .is_promoted = is_promoted,
@@ -264,12 +257,10 @@ service_add(struct mu_live_drill *drill, const struct mu_forecast *now, uint32_t
 
     service.home = nodes_list(now, &service, false);
     service.is_tested =
-        json_object_get(service.home, drill->origin) &&
-        (!drill->resource || (!service.has_copies && strcmp(service.top, drill->resource) == 0));
-    if (json_object_size(service.home) > 0) {
-        *mu_vec_add(&drill->tool->arena, &drill->services) = service;
-    } else {
-        json_decref(service.home);
+        mu_drill_record_find_host(service.home, record->origin) &&
+        (!*record->resource || (!service.has_copies && strcmp(service.top, record->resource) == 0));
+    if (service.home.count > 0) {
+        record->services[record->services_count++] = service;
     }
 }
 
@@ -278,7 +269,12 @@ static void
 services_list(struct mu_live_drill *drill, const struct mu_forecast *now)
 {
     const struct mu_config *config = now->snapshot->config;
+    const size_t count_max = 2 * (size_t)config->resources_count + 1;
 
+    drill->record.services = mu_arena_new(now->arena, struct mu_drill_service, count_max);
+    for (int i = 0; i < MU_LIVE_DRILL_PHASES; i++) {
+        drill->phases[i].effects = mu_arena_new(now->arena, struct mu_live_drill_effect, count_max);
+    }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const json_t *entry = mu_live_resource(drill->status, config->resources[i].id);
         const char *agent = mu_field_text(entry, "agent");
@@ -286,8 +282,8 @@ services_list(struct mu_live_drill *drill, const struct mu_forecast *now)
         if (!(agent && strncmp(agent, "stonith:", 8) == 0) &&
             !mu_field_text(entry, "remote_node") &&
             !(mu_field_is_true(entry, "implied") && mu_intent_has_copies(config, i))) {
-            service_add(drill, now, i, false);
-            service_add(drill, now, i, true);
+            service_add(&drill->record, now, i, false);
+            service_add(&drill->record, now, i, true);
         }
     }
 }
@@ -306,18 +302,17 @@ stops_choose(struct mu_live_drill *drill, const struct mu_doc *cib)
     struct mu_forecast away = {0};
     int code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &away);
 
-    for (size_t i = 0; i < drill->services.count && !code; i++) {
-        struct mu_live_drill_service *service = &drill->services.items[i];
+    for (size_t i = 0; i < drill->record.services_count && !code; i++) {
+        struct mu_drill_service *service = &drill->record.services[i];
         const struct mu_params_context context = {
             .config = away.snapshot->config,
             .resource = mu_config_find_resource(away.snapshot->config, service->id),
             .now_ms = away.snapshot->now_ms};
-        json_t *nodes = nodes_list(&away, service, true);
+        const struct mu_drill_nodes nodes = nodes_list(&away, service, true);
 
         service->needs_stop = service->is_promoted &&
-                              (service->is_tested || !json_equal(nodes, service->home)) &&
+                              (service->is_tested || !mu_drill_step_is_home(service, nodes)) &&
                               !mu_params_meta(&context, MU_OVERRIDE_STOP_FIRST, NULL);
-        json_decref(nodes);
     }
     return code;
 }
@@ -330,18 +325,18 @@ effects_predict(struct mu_live_drill *drill, struct mu_forecast *forecast, int p
     const struct mu_downtimes *all = mu_downtime_make(arena, forecast->snapshot, forecast->plan);
 
     replan(forecast, mu_inject_plan(arena, forecast->snapshot, forecast->plan));
-    for (size_t i = 0; i < drill->services.count; i++) {
-        struct mu_live_drill_service *service = &drill->services.items[i];
-        struct mu_live_drill_effect *effect = &service->effects[phase];
+    for (size_t i = 0; i < drill->record.services_count; i++) {
+        struct mu_drill_service *service = &drill->record.services[i];
+        struct mu_live_drill_effect *effect = mu_live_drill_get_effect(drill, service, phase);
         uint32_t primitive = mu_config_find_resource(forecast->snapshot->config, service->id);
-        json_t *nodes = nodes_list(forecast, service, true);
+        const struct mu_drill_nodes nodes = nodes_list(forecast, service, true);
         size_t interrupted = 0;
 
         effect->predicted = mu_live_drill_join(arena, nodes);
         for (const struct mu_downtime *one = all->items; one != all->items + all->count; one++) {
             if (one->primitive == primitive && one->is_promotion == service->is_promoted &&
                 (one->kind == MU_DOWNTIME_PAUSES || one->kind == MU_DOWNTIME_BEGINS) &&
-                ++interrupted == json_object_size(nodes)) {
+                ++interrupted == nodes.count) {
                 effect->predicted_ms = one->end_ms - one->begin_ms;
                 effect->is_upper_bound = one->unmeasured != MU_PLAN_NONE;
             }
@@ -349,18 +344,34 @@ effects_predict(struct mu_live_drill *drill, struct mu_forecast *forecast, int p
         effect->predicted_ms = *effect->predicted ? effect->predicted_ms : -1;
         if (phase == MU_LIVE_DRILL_FAILOVER) {
             service->is_stopping = !*effect->predicted;
-            service->is_returning = !service->has_copies && !json_equal(nodes, service->home);
+            service->is_returning = !service->has_copies && !mu_drill_step_is_home(service, nodes);
         }
-        json_decref(nodes);
     }
 }
 
+/* Returns a move or ban of the resource 'top' or of a part of it, or null. */
+static const json_t *
+override_find(const json_t *status, const char *top)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "overrides"), i, one)
+    {
+        if (mu_field_text(one, "constraint") &&
+            mu_live_is_below(status, mu_live_resource(status, mu_field_text(one, "resource")), top)) {
+            return one;
+        }
+    }
+    return NULL;
+}
+
 static int
-service_check(const struct mu_live_drill *drill, const struct mu_live_drill_service *service)
+service_check(const struct mu_live_drill *drill, const struct mu_drill_service *service)
 {
     struct mu_tool *tool = drill->tool;
-    const json_t *override = mu_live_drill_find_override(drill, service->top);
-    bool is_subject = drill->resource && service->is_tested;
+    const json_t *override = override_find(drill->status, service->top);
+    bool is_subject = *drill->record.resource && service->is_tested;
 
     if (override && (is_subject || service->is_returning)) {
         return mu_tool_fail(tool, REFUSED "a %s of resource \"%s\" is in effect; run \"%s\"",
@@ -375,11 +386,12 @@ service_check(const struct mu_live_drill *drill, const struct mu_live_drill_serv
                             is_subject ? "" : ", or use --allow-stop to let it stop");
     }
     if (service->is_tested &&
-        mu_live_has_place(service->effects[MU_LIVE_DRILL_FAILOVER].predicted, drill->origin)) {
+        mu_live_has_place(mu_live_drill_get_effect(drill, service, MU_LIVE_DRILL_FAILOVER)->predicted,
+                          drill->record.origin)) {
         return mu_tool_fail(tool,
                             REFUSED "resource \"%s\" would not leave node \"%s\"; run \"muster why "
                                     "%s\" to check that it is managed",
-                            service->id, drill->origin, service->id);
+                            service->id, drill->record.origin, service->id);
     }
     return MU_TOOL_OK;
 }
@@ -390,8 +402,8 @@ services_check(const struct mu_live_drill *drill, const struct mu_config *config
     bool has_test = false;
     int code = MU_TOOL_OK;
 
-    for (size_t i = 0; i < drill->services.count && !code; i++) {
-        const struct mu_live_drill_service *service = &drill->services.items[i];
+    for (size_t i = 0; i < drill->record.services_count && !code; i++) {
+        const struct mu_drill_service *service = &drill->record.services[i];
         const char *type = config->resources[mu_config_find_resource(config, service->id)].type;
 
         has_test |= (service->is_tested || service->is_returning) && !service->is_stopping;
@@ -406,7 +418,7 @@ services_check(const struct mu_live_drill *drill, const struct mu_config *config
     }
     if (!code && !has_test) {
         return mu_tool_fail(drill->tool, REFUSED "no service would fail over from node \"%s\"; "
-                                                 "specify another resource or node", drill->origin);
+                                                 "specify another resource or node", drill->record.origin);
     }
     return code;
 }
@@ -433,7 +445,7 @@ static int
 phases_predict(struct mu_live_drill *drill, const struct mu_doc *cib)
 {
     struct mu_arena *arena = &drill->tool->arena;
-    bool is_fenced = drill->method == MU_LIVE_DRILL_FENCE;
+    bool is_fenced = drill->record.method == MU_DRILL_FENCE;
     struct mu_forecast away = {0};
     struct mu_forecast back = {0};
     struct mu_snapshot *later;
@@ -443,9 +455,9 @@ phases_predict(struct mu_live_drill *drill, const struct mu_doc *cib)
     if (code) {
         return code;
     }
-    while (strcmp(away.snapshot->status->nodes[origin].name, drill->origin) != 0) {
+    while (strcmp(away.snapshot->status->nodes[origin].name, drill->record.origin) != 0) {
         if (++origin == away.snapshot->status->nodes_count) {
-            return mu_error_no_node(drill->tool, drill->origin);
+            return mu_error_no_node(drill->tool, drill->record.origin);
         }
     }
     if (is_fenced) {
@@ -487,6 +499,7 @@ mu_live_drill_plan(struct mu_live_drill *drill, const char *name)
         return mu_tool_fail(tool, "permission denied: a live drill requires read access to the "
                                   "whole cluster");
     }
+    drill->record.listed = mu_drill_override_list_remotes(&tool->arena, edit.doc);
     code = mu_forecast_make(tool, edit.doc, &now);
     if (!code) {
         code = node ? node_choose(drill, node, &now) : resource_choose(drill, name, edit.doc, now);

@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/seconds.h"
 #include "base/time.h"
 #include "show/show.h"
 #include "sys/nss.h"
 #include "tools/common/cli/field.h"
+#include "tools/common/client/live.h"
 #include "tools/muster/drill/live_drill.h"
 
 /* A service comes up or goes down on a node. */
@@ -20,33 +22,56 @@ struct edge {
 };
 
 const char *
-mu_live_drill_join(struct mu_arena *arena, json_t *nodes)
+mu_live_drill_join(struct mu_arena *arena, struct mu_drill_nodes nodes)
 {
-    const char **names = mu_arena_new(arena, const char *, json_object_size(nodes) + 1);
     struct mu_text_buffer text;
-    const char *name;
-    json_t *value;
-    size_t count = 0;
 
-    json_object_foreach(nodes, name, value)
-    {
-        size_t at = count++;
-
-        for (; at > 0 && mu_text_natural_cmp(names[at - 1], name) > 0; at--) {
-            names[at] = names[at - 1];
-        }
-        names[at] = name;
-    }
     mu_text_buffer_init(&text, arena);
-    for (size_t i = 0; i < count; i++) {
-        mu_text_buffer_add(&text, "%s%s", i > 0 ? ", " : "", names[i]);
+    for (uint32_t i = 0; i < nodes.count; i++) {
+        mu_text_buffer_add(&text, "%s%s", i > 0 ? ", " : "", nodes.items[i].name);
     }
     return text.data ? text.data : "";
 }
 
+const char *
+mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_stage stage)
+{
+    static const char *const goals[MU_DRILL_DONE] = {
+        [MU_DRILL_LEAVING] = "has not failed over",
+        [MU_DRILL_AWAY] = "cannot be promoted on its original node",
+        [MU_DRILL_RETURNING] = "has not returned",
+        [MU_DRILL_RELEASING] = "has not stayed on its original node"};
+    static const char *const causes[MU_DRILL_CAUSE_NO_FENCING + 1] = {
+        [MU_DRILL_CAUSE_NODE_LOST] = "a node was lost during the drill; run \"muster history\"",
+        [MU_DRILL_CAUSE_CHANGED] = "another change has overruled the drill; run \"muster revisions\"",
+        [MU_DRILL_CAUSE_REFUSED] = "cannot change the configuration; the drill's overrides expire by "
+                                   "themselves; run \"muster status\""};
+    const struct mu_drill_outcome *outcome = &drill->record.progress.outcomes[stage];
+    struct mu_arena *arena = &drill->tool->arena;
+    const char *text = "the cluster is not idle; run \"muster status\"";
+
+    if (outcome->wait == MU_DRILL_WAIT_NONE) {
+        return causes[outcome->cause];
+    }
+    if (outcome->wait == MU_DRILL_WAIT_FENCING) {
+        text = "the node has not been fenced; run \"muster fence history\"";
+    } else if (outcome->wait == MU_DRILL_WAIT_ORIGIN) {
+        text = mu_text_make(arena, "node \"%s\" is not online; run \"muster status\"",
+                            drill->record.origin);
+    } else if (outcome->wait == MU_DRILL_WAIT_SERVICE) {
+        text = mu_text_make(arena, "resource \"%s\" %s; run \"muster why %s\"", outcome->service,
+                            outcome->cause == MU_DRILL_CAUSE_DOWN ? "has stayed down" : goals[stage],
+                            outcome->service);
+    }
+    return outcome->cause == MU_DRILL_CAUSE_TIMEOUT
+               ? mu_text_make(arena, "timed out after %s (see --timeout): %s",
+                              mu_seconds_format(arena, drill->record.timeout_ms), text)
+               : text;
+}
+
 /* A service is down from the launch of its stop, demotion or fencing, or from a failed monitor. */
 static bool
-edge_read(const struct mu_live_drill *drill, const struct mu_live_drill_service *service,
+edge_read(const struct mu_live_drill *drill, const struct mu_drill_service *service,
           const json_t *event, struct edge *edge)
 {
     const json_t *operation = json_object_get(event, "operation");
@@ -75,24 +100,6 @@ edge_read(const struct mu_live_drill *drill, const struct mu_live_drill_service 
                     : !mu_field_is(operation, "task", "on");
 }
 
-bool
-mu_live_drill_has_left(const struct mu_live_drill *drill,
-                       const struct mu_live_drill_service *service)
-{
-    const char *id;
-    json_t *event;
-    struct edge edge;
-
-    json_object_foreach(drill->events, id, event)
-    {
-        if (edge_read(drill, service, event, &edge) && edge.is_up &&
-            !mu_text_equal(edge.node, drill->origin)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A stop can be launched in the millisecond in which a start has finished. */
 static int
 edge_compare(const void *left, const void *right)
@@ -109,20 +116,24 @@ edge_compare(const void *left, const void *right)
 /* Returns for how long no node ran the service in 'phase', or -1 if the events do not lead to
  * the placement that the status showed. */
 static int64_t
-downtime_measure(const struct mu_live_drill *drill, const struct mu_live_drill_service *service,
+downtime_measure(const struct mu_live_drill *drill, const struct mu_drill_service *service,
                  int phase)
 {
     struct mu_arena *arena = &drill->tool->arena;
     int64_t end_ms = drill->phases[phase].ended_ms;
     int64_t at_ms = drill->phases[phase].started_ms;
     int64_t down_ms = 0;
-    json_t *nodes = json_copy(service->home);
+    const struct mu_live_drill_effect *effect = mu_live_drill_get_effect(drill, service, phase);
+    json_t *nodes = json_object();
     MU_VEC(struct edge) edges = {0};
     struct edge edge;
     const char *id;
     json_t *event;
     bool is_known;
 
+    for (uint32_t i = 0; i < service->home.count; i++) {
+        mu_field_set(nodes, service->home.items[i].name, json_true());
+    }
     json_object_foreach(drill->events, id, event)
     {
         if (edge_read(drill, service, event, &edge) && edge.at_ms <= end_ms) {
@@ -142,8 +153,11 @@ downtime_measure(const struct mu_live_drill *drill, const struct mu_live_drill_s
     }
     /* A stop that is still pending has no result, so 0 would be a guess. */
     is_known = !drill->has_event_gap && (drill->phases[phase].is_settled || down_ms > 0) &&
-               mu_text_equal_or_null(mu_live_drill_join(arena, nodes),
-                                     service->effects[phase].reached);
+               effect->reached && json_object_size(nodes) == effect->reached_count;
+    json_object_foreach(nodes, id, event)
+    {
+        is_known = is_known && mu_live_has_place(effect->reached, id);
+    }
     json_decref(nodes);
     return is_known ? down_ms : -1;
 }
@@ -156,11 +170,12 @@ duration_build(int64_t ms)
 
 /* Returns null for a service that the phase does not affect. */
 static json_t *
-service_build(const struct mu_live_drill *drill, const struct mu_live_drill_service *service,
+service_build(const struct mu_live_drill *drill, const struct mu_drill_service *service,
               int phase)
 {
-    const struct mu_live_drill_effect *away = &service->effects[MU_LIVE_DRILL_FAILOVER];
-    const struct mu_live_drill_effect *effect = &service->effects[phase];
+    const struct mu_live_drill_effect *away =
+        mu_live_drill_get_effect(drill, service, MU_LIVE_DRILL_FAILOVER);
+    const struct mu_live_drill_effect *effect = mu_live_drill_get_effect(drill, service, phase);
     const char *between = away->reached ? away->reached : away->predicted;
     const char *from =
         effect == away ? mu_live_drill_join(&drill->tool->arena, service->home) : between;
@@ -183,9 +198,9 @@ phase_build(const struct mu_live_drill *drill, int index)
     const struct mu_live_drill_phase *phase = &drill->phases[index];
     json_t *services = json_array();
 
-    for (size_t i = 0; i < drill->services.count; i++) {
+    for (size_t i = 0; i < drill->record.services_count; i++) {
         (void)json_array_append_new(services,
-                                    service_build(drill, &drill->services.items[i], index));
+                                    service_build(drill, &drill->record.services[i], index));
     }
     return json_pack("{s:o, s:o, s:b, s:o}", "started", mu_show_time(phase->started_ms), "ended",
                      mu_show_time(phase->ended_ms), "completed", phase->is_complete, "services",
@@ -211,10 +226,10 @@ timeline_build(const struct mu_live_drill *drill)
 json_t *
 mu_live_drill_build_report(const struct mu_live_drill *drill)
 {
-    static const char *const methods[] = {[MU_LIVE_DRILL_MOVE] = "move",
-                                          [MU_LIVE_DRILL_BAN] = "ban",
-                                          [MU_LIVE_DRILL_STANDBY] = "standby",
-                                          [MU_LIVE_DRILL_FENCE] = "fence"};
+    static const char *const methods[] = {[MU_DRILL_MOVE] = "move",
+                                          [MU_DRILL_BAN] = "ban",
+                                          [MU_DRILL_STANDBY] = "standby",
+                                          [MU_DRILL_FENCE] = "fence"};
     struct mu_arena *arena = &drill->tool->arena;
     const json_t *cluster = json_object_get(drill->before, "cluster");
     const char *sudo_user = getuid() == 0 ? getenv("SUDO_USER") : NULL;
@@ -227,8 +242,9 @@ mu_live_drill_build_report(const struct mu_live_drill *drill)
     return json_pack(
         "{s:s, s:O, s:s?, s:s, s:s, s:s?, s:s, s:s?, s:s?, s:s?, s:s?, s:b, s:O, s:s, s:o, s:o, "
         "s:b, s:o}",
-        "verdict", drill->verdict, "findings", drill->findings, "resource", drill->resource,
-        "node", drill->origin, "method", methods[drill->method],
+        "verdict", drill->verdict, "findings", drill->findings,
+        "resource", *drill->record.resource ? drill->record.resource : NULL,
+        "node", drill->record.origin, "method", methods[drill->record.method],
         "cluster", mu_field_text(cluster, "name"),
         "user", mu_text_clean(arena, user.name, MU_TEXT_LINE),
         "sudo_user", sudo_user ? mu_text_clean(arena, sudo_user, MU_TEXT_LINE) : NULL,
