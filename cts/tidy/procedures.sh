@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # Fails when code bypasses the entry point of procedures (lib/procedure/procedure_step.h) or their
-# admission rule, or when recovery could wait for a procedure.
+# admission rule, or when recovery could wait for a procedure, or when musterd runs "muster".
 #
 # usage: procedures.sh; srcdir as make sets it.
 
@@ -27,4 +27,9 @@ restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
 restrict 'procedures\.current' 'lib/(job|procedure)/' \
     'call mu_procedure_find() or mu_procedure_find_conflict()'
 restrict '\<mu_drill_step\(' 'lib/procedure/|tools/muster/drill/live_drill.c' 'call mu_procedure_step()'
+if grep -rnE --include='*.[ch]' --include='*.am' '(bin|dir\)|DIR *")/muster"|[{(,] *"muster" *[,)}]' daemon lib/sys |
+    grep -v '^daemon/web/' >&2; then
+    echo 'in these lines: musterd must run no muster command; share the logic through lib/' >&2
+    status=1
+fi
 exit $status

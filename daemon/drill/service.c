@@ -3,16 +3,14 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdlib.h>
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "base/time.h"
 #include "daemon/drill/runner.h"
-#include "daemon/exec/exec_process.h"
+#include "daemon/drill/scheduled.h"
 #include "daemon/services/background.h"
-#include "drill/drill.h"
+#include "drill/collect.h"
 #include "drill/json.h"
 #include "drill/results.h"
 #include "procedure/procedure_step.h"
@@ -25,7 +23,6 @@ enum {
     FORMAT = 1,
     TICK_MS = 500,
     SCHEDULE_TICK_MS = 10000,
-    RETEST_MS = 600000, /* After a failure or a change, if the interval is longer. */
 };
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 32;
@@ -44,8 +41,9 @@ struct mu_drills {
     struct mu_background writer;
     int write_error;
     bool is_unsaved;
-    struct mu_exec_process command; /* The scheduled drill. */
-    struct mu_instant launched;     /* When it was last started; 0: never. */
+    struct mu_background scheduled;
+    struct mu_errbuf failure;   /* The answer of 'scheduled'. */
+    struct mu_instant launched; /* When it was last started; 0: never. */
 };
 
 static void
@@ -202,36 +200,35 @@ members_compare(struct mu_drills *drills, const struct mu_state *state)
 
 /* ---- Schedule ------------------------------------------------------------------------- */
 
-static void
-on_command_exit(void *user, const struct mu_exec_exit *exit)
+static bool
+scheduled_compute(void *user, struct mu_arena *arena)
 {
     struct mu_drills *drills = user;
 
-    mu_log(MU_TRACE_INFO, "scheduled drill finished with exit status %d", exit->status);
-    mu_exec_process_done(&drills->command);
+    mu_drill_scheduled_run(drills->config.core, arena, &drills->failure);
+    return true;
 }
 
-static bool
-is_due(const struct mu_drills *drills, int64_t interval_ms)
+static void
+on_scheduled(void *user, bool has_answer)
 {
-    const json_t *counts = json_object_get(drills->summary, "counts");
-    int64_t pause_ms = interval_ms < RETEST_MS ? interval_ms : RETEST_MS;
-    int64_t at_ms;
+    const struct mu_drills *drills = user;
 
-    if (drills->launched.ms != 0 && mu_clock_now().ms - drills->launched.ms < pause_ms) {
-        return false;
+    if (has_answer && !drills->failure.text[0]) {
+        mu_log(MU_TRACE_INFO, "scheduled drill finished");
+    } else {
+        mu_log(MU_TRACE_WARNING, "cannot finish the scheduled drill: %s; run \"muster drill\"",
+               has_answer ? drills->failure.text : "the process was killed or has timed out");
     }
-    return mu_field_number(counts, "failed") > 0 || mu_field_number(counts, "outdated") > 0 ||
-           mu_time_parse(mu_drill_text(drills->summary, "at"), &at_ms) < 0 ||
-           llabs(mu_clock_wall_ms() - at_ms) >= interval_ms;
 }
 
-/* The command has its own deadline. During a cluster update, the nodes differ on purpose. */
+/* During a cluster update, the nodes differ on purpose. */
 static void
 schedule_run(struct mu_drills *drills, const struct mu_state *state)
 {
     const struct mu_core *core = drills->config.core;
     int64_t interval_ms = mu_drill_interval_ms(state->config);
+    int64_t rested_ms = drills->launched.ms != 0 ? mu_clock_now().ms - drills->launched.ms : INT64_MAX;
     int error;
 
     if (interval_ms == 0 || mu_core_get_coordinator(core) != mu_core_get_node_id(core)) {
@@ -239,22 +236,14 @@ schedule_run(struct mu_drills *drills, const struct mu_state *state)
     }
     tick_within(drills, SCHEDULE_TICK_MS);
     if (!mu_core_is_quorate(core) || !mu_core_is_idle(core) ||
-        mu_procedure_is_open(state) ||
-        drills->command.state != MU_EXEC_PROCESS_IDLE || !is_due(drills, interval_ms)) {
+        mu_procedure_is_open(state) || drills->scheduled.pid != 0 ||
+        !mu_drill_collect_is_due(drills->summary, interval_ms, rested_ms, mu_clock_wall_ms())) {
         return;
     }
     drills->launched = mu_clock_now();
-    error = mu_exec_process_spawn(
-        &drills->command,
-        &(struct mu_spawn){.argv = (const char *[]){MU_MUSTER_PROGRAM, "drill", NULL},
-                           .options = {.resets_signals = true,
-                                       .stdin_fd = MU_SPAWN_NULL,
-                                       .stdout_fd = MU_SPAWN_NULL,
-                                       .closes_fds = true,
-                                       .parent_death_signal = SIGKILL}});
+    error = mu_background_start(&drills->scheduled);
     if (error) {
-        mu_log(MU_TRACE_WARNING, "cannot run the scheduled drill: %s: %s", MU_MUSTER_PROGRAM,
-               strerror(-error));
+        mu_log(MU_TRACE_WARNING, "cannot start the scheduled drill: %s", strerror(-error));
     }
 }
 
@@ -264,6 +253,7 @@ on_tick(void *user)
     struct mu_drills *drills = user;
     const struct mu_state *state = state_get(drills);
 
+    (void)mu_background_reap(&drills->scheduled);
     if (state) {
         summary_update(drills, state, false);
         members_compare(drills, state);
@@ -272,7 +262,7 @@ on_tick(void *user)
     if (mu_background_reap(&drills->writer) && drills->is_unsaved) {
         drills->is_unsaved = mu_background_start(&drills->writer) < 0;
     }
-    if (drills->writer.pid != 0 || drills->is_unsaved) {
+    if (drills->writer.pid != 0 || drills->scheduled.pid != 0 || drills->is_unsaved) {
         tick_within(drills, TICK_MS);
     }
 }
@@ -361,7 +351,14 @@ mu_drills_new(const struct mu_drills_config *config)
                                             .user = drills};
     mu_loop_timer_init(&drills->tick, loop, on_tick, drills);
     mu_loop_timer_init(&drills->announcement, loop, on_announcement, drills);
-    mu_exec_process_init(&drills->command, loop, on_command_exit, drills);
+    drills->scheduled = (struct mu_background){.loop = loop,
+                                               .name = "muster-drill",
+                                               .extra_s = MU_DRILL_TIMEOUT_MS / 1000,
+                                               .answer = &drills->failure,
+                                               .answer_size = sizeof(drills->failure),
+                                               .compute = scheduled_compute,
+                                               .done = on_scheduled,
+                                               .user = drills};
     (void)mu_text_format(drills->path, sizeof(drills->path), "%s/drill.json",
                          config->state_directory);
     document = json_load_file(drills->path, 0, NULL);
@@ -379,7 +376,7 @@ mu_drills_free(struct mu_drills *drills)
         mu_loop_timer_disarm(&drills->tick);
         mu_loop_timer_disarm(&drills->announcement);
         mu_background_stop(&drills->writer);
-        mu_exec_process_done(&drills->command);
+        mu_background_stop(&drills->scheduled);
         mu_drill_runner_free(drills->runner);
         json_decref(drills->table);
         json_decref(drills->summary);

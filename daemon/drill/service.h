@@ -2,8 +2,8 @@
 #ifndef MU_DAEMON_DRILL_SERVICE_H
 #define MU_DAEMON_DRILL_SERVICE_H
 
-/* Drill service: answers the node queries of "muster drill", keeps its results, and runs the
- * command on the coordinator every drill-interval.
+/* Drill service: answers the node queries of "muster drill", keeps its results, and runs a
+ * drill on the coordinator every drill-interval.
  *
  * The results are no part of the replicated state. Each member keeps them in drill.json in its
  * state directory, {"format": 1, "table"}, and the members merge their tables after one has

@@ -64,7 +64,7 @@ mu_background_start(struct mu_background *background)
     }
     pid = mu_spawn_fork_confined((struct mu_spawn_worker){
         .name = background->name,
-        .timeout_s = CHILD_SECONDS_MAX,
+        .timeout_s = CHILD_SECONDS_MAX + background->extra_s,
         .options = {.kept_fd = pipe_fds[1], .niceness = background->niceness}});
     if (pid == 0) {
         child_run(background, pipe_fds[1]);

@@ -23,6 +23,7 @@ struct mu_background {
     struct mu_loop *loop;
     const char *name; /* Of the process, so that pidof finds only the daemon. */
     int niceness;
+    unsigned extra_s; /* Extends the time limit. */
     void *answer;
     size_t answer_size; /* At most PIPE_BUF, so that the answer arrives in one piece. */
     /* Runs in the child. Returns whether it has filled in 'answer'. */

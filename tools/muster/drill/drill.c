@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* "muster drill": tests whether the standby nodes could take over, and publishes the results. */
 
+#include <poll.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "api/fence_answers.h"
 #include "base/text.h"
+#include "drill/collect.h"
 #include "drill/json.h"
-#include "drill/results.h"
-#include "model/override.h"
 #include "show/show.h"
 #include "sys/clock.h"
 #include "tools/common/cli/error.h"
@@ -17,28 +18,23 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/drill/drill_collect.h"
 #include "tools/muster/drill/drill_text.h"
 #include "tools/muster/drill/live_drill.h"
-
-enum { TIMEOUT_MS = 3600000, BATCH_ROWS_COUNT = 200 };
 
 struct drill {
     struct mu_tool *tool;
     const struct mu_snapshot *snapshot;
     struct mu_drill_collector collector;
-    struct mu_overrides overrides;
-    bool *resources; /* Those that the arguments select; null: all. */
-    bool *nodes;     /* Those that the arguments select; null: all. */
-    bool *is_active; /* By node: it runs a resource that is tested. */
-    json_t *report;
-    json_t *rows; /* Results that are not published yet. */
+    struct mu_connection *connection;
+    struct mu_instant deadline;
+    struct mu_tool scratch; /* Its arena has the newest snapshot. */
 };
 
 /* A remote node has the name of its connection, so nodes come first. */
 static int
 argument_select(struct drill *drill, const char *name)
 {
+    struct mu_drill_collector *run = &drill->collector;
     const struct mu_config *config = drill->snapshot->config;
     const struct mu_status *status = drill->snapshot->status;
     struct mu_arena *arena = &drill->tool->arena;
@@ -47,22 +43,22 @@ argument_select(struct drill *drill, const char *name)
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         if (mu_text_casecmp(status->nodes[i].name, name) == 0) {
-            drill->nodes =
-                drill->nodes ? drill->nodes : mu_arena_new(arena, bool, status->nodes_count);
-            drill->nodes[i] = true;
+            run->nodes =
+                run->nodes ? run->nodes : mu_arena_new(arena, bool, status->nodes_count);
+            run->nodes[i] = true;
             return MU_TOOL_OK;
         }
     }
     if (outer == MU_CONFIG_NONE) {
         return mu_error_not_found(drill->tool, "resource or node", name, NULL, "status");
     }
-    if (!drill->resources) {
-        drill->resources = mu_arena_new(arena, bool, config->resources_count);
+    if (!run->resources) {
+        run->resources = mu_arena_new(arena, bool, config->resources_count);
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (mu_drill_is_covered(config, i) &&
             (mu_drill_is_within(config, i, outer) || mu_drill_is_within(config, outer, i))) {
-            drill->resources[i] = true;
+            run->resources[i] = true;
             is_covered = true;
         }
     }
@@ -73,104 +69,40 @@ argument_select(struct drill *drill, const char *name)
                                      name);
 }
 
-/* Without rows, this only checks the user's permission. */
 static int
-rows_publish(struct drill *drill)
+on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
 {
-    json_t *document = json_pack("{s:i, s:O*}", "format", 1, "rows",
-                                 json_object_size(drill->rows) > 0 ? drill->rows : NULL);
+    const struct drill *drill = user;
     char *text = json_dumps(document, JSON_COMPACT);
+    struct mu_node_query query = {.type = node ? MU_NODE_QUERY_DRILL : MU_NODE_QUERY_DRILL_RESULTS,
+                                  .text = text};
     json_t *machines = NULL;
-    int code = mu_machines_ask(
-        drill->tool, drill->collector.connection,
-        &(struct mu_node_query){.type = MU_NODE_QUERY_DRILL_RESULTS, .text = text}, &machines);
+    int code;
 
-    (void)json_object_clear(drill->rows);
+    (void)mu_text_format(query.node, sizeof(query.node), "%s", node ? node : "");
+    code = mu_machines_ask(drill->tool, drill->connection, &query, &machines);
+    *ret_reply = json_incref(json_object_get(mu_field_find(machines, "node", query.node), "facts"));
     json_decref(machines);
-    json_decref(document);
     free(text);
     return code;
 }
 
-static json_t *
-untested_build(const char *resource, const char *node, const char *result, const char *cause)
-{
-    return json_pack("{s:s, s:s, s:n, s:s, s:s?, s:[]}", "resource", resource, "node", node,
-                     "compared_with", "result", result, "text", cause, "checks");
-}
-
-/* Reports the bans of users that leave a resource without a standby. They are not published,
- * because the status shows a ban for exactly as long as it lasts. */
-static void
-bans_report(const struct drill *drill, uint32_t resource, json_t *tests)
-{
-    const struct mu_snapshot *snapshot = drill->snapshot;
-    const struct mu_config *config = snapshot->config;
-
-    for (uint32_t i = 0; i < drill->overrides.count; i++) {
-        const struct mu_override *ban = &drill->overrides.items[i];
-        const uint32_t node =
-            ban->node ? mu_status_find_node(snapshot->status, ban->node) : MU_CONFIG_NONE;
-
-        if (ban->kind == MU_OVERRIDE_BAN && node != MU_CONFIG_NONE &&
-            (!drill->nodes || drill->nodes[node]) &&
-            mu_drill_is_within(config, resource, ban->resource)) {
-            const char *text = mu_text_make(
-                &drill->tool->arena,
-                "a ban excludes this node; if it is left over, run \"muster resource clear %s\"",
-                config->resources[ban->resource].id);
-
-            (void)json_array_append_new(
-                tests, untested_build(config->resources[resource].id, ban->node, "warning", text));
-        }
-    }
-}
-
 static int
-resource_test(struct drill *drill, uint32_t resource)
+on_fetch(void *user, const struct mu_snapshot **ret_snapshot)
 {
-    const struct mu_snapshot *snapshot = drill->snapshot;
-    const struct mu_config_resource *one = &snapshot->config->resources[resource];
-    struct mu_arena *arena = &drill->tool->arena;
-    bool *is_tested = mu_arena_new(arena, bool, snapshot->status->nodes_count + 1);
-    uint32_t active = mu_drill_find_reference(drill->collector.scope, resource);
-    json_t *tests = json_object_get(drill->report, "tests");
-    size_t first = json_array_size(tests);
-    int code;
+    struct drill *drill = user;
 
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        const char *node = snapshot->status->nodes[i].name;
+    mu_arena_reset(&drill->scratch.arena);
+    return mu_snapshot_get(&drill->scratch, ret_snapshot);
+}
 
-        if (!mu_drill_is_candidate(drill->collector.scope, resource, i)) {
-            json_t *none = untested_build(one->id, node, "none", NULL);
+static bool
+on_pause(void *user, int ms)
+{
+    const struct drill *drill = user;
 
-            mu_drill_results_add(drill->rows, none, snapshot, arena);
-            json_decref(none);
-        } else if (drill->nodes && !drill->nodes[i]) {
-            continue;
-        } else if (one->bundle || drill->tool->is_dry_run) {
-            (void)json_array_append_new(
-                tests, untested_build(one->id, node, "not tested",
-                                      one->bundle ? "bundles are not supported" : "dry run"));
-        } else {
-            is_tested[i] = true;
-        }
-    }
-    code = mu_drill_collect(&drill->collector, resource, is_tested, tests);
-    for (size_t i = first; i < json_array_size(tests); i++) {
-        mu_drill_results_add(drill->rows, json_array_get(tests, i), snapshot, arena);
-    }
-    if (first == json_array_size(tests) && !drill->nodes) {
-        (void)json_array_append_new(json_object_get(drill->report, "without_standby"),
-                                    json_string(one->id));
-    }
-    if (first == json_array_size(tests) && !drill->tool->is_dry_run) {
-        bans_report(drill, resource, tests);
-    }
-    if (active != MU_CONFIG_NONE) {
-        drill->is_active[active] = true;
-    }
-    return code;
+    (void)poll(NULL, 0, ms);
+    return !mu_instant_is_due(drill->deadline, mu_clock_now());
 }
 
 /* 'judged' is the node's entry of "muster fence check". */
@@ -200,9 +132,10 @@ fencing_build(struct mu_arena *arena, const char *node, const json_t *judged)
 static int
 fencing_test(struct drill *drill)
 {
+    const struct mu_drill_collector *run = &drill->collector;
     const struct mu_snapshot *snapshot = drill->snapshot;
     const char *obstacle = drill->tool->is_dry_run ? "dry run" : NULL;
-    json_t *fencing = json_object_get(drill->report, "fencing");
+    json_t *fencing = json_object_get(drill->collector.report, "fencing");
     json_t *machines = NULL;
     json_t *nodes;
     int code = MU_TOOL_OK;
@@ -210,7 +143,7 @@ fencing_test(struct drill *drill)
     if (!snapshot->config->options.fencing_enabled) {
         obstacle = "fencing is disabled";
     } else if (!obstacle) {
-        code = mu_machines_ask(drill->tool, drill->collector.connection,
+        code = mu_machines_ask(drill->tool, drill->connection,
                                &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING}, &machines);
     }
     nodes = mu_fence_answers_judge(machines);
@@ -218,7 +151,7 @@ fencing_test(struct drill *drill)
         const char *name = snapshot->status->nodes[i].name;
         const json_t *judged = mu_field_find(nodes, "node", name);
 
-        if (!drill->is_active[i] && (drill->nodes ? !drill->nodes[i] : drill->resources != NULL)) {
+        if (!run->is_active[i] && (run->nodes ? !run->nodes[i] : run->resources != NULL)) {
             continue;
         }
         if (obstacle) {
@@ -232,28 +165,6 @@ fencing_test(struct drill *drill)
     json_decref(nodes);
     json_decref(machines);
     return code;
-}
-
-static int
-tests_run(struct drill *drill)
-{
-    const struct mu_config *config = drill->snapshot->config;
-    bool is_real = !drill->tool->is_dry_run;
-    int code = MU_TOOL_OK;
-
-    for (uint32_t i = 0; !code && i < config->resources_count; i++) {
-        if (drill->resources ? !drill->resources[i] : !mu_drill_is_covered(config, i)) {
-            continue;
-        }
-        code = resource_test(drill, i);
-        if (!code && is_real && json_object_size(drill->rows) >= BATCH_ROWS_COUNT) {
-            code = rows_publish(drill);
-        }
-    }
-    if (!code && is_real) {
-        code = rows_publish(drill);
-    }
-    return code ? code : fencing_test(drill);
 }
 
 static void
@@ -273,21 +184,20 @@ report_print(const struct drill *drill)
                                0, "partly tested", 0, "passed", 0);
     bool has_findings;
 
-    results_count(json_object_get(drill->report, "tests"), counts);
-    results_count(json_object_get(drill->report, "fencing"), counts);
+    results_count(json_object_get(drill->collector.report, "tests"), counts);
+    results_count(json_object_get(drill->collector.report, "fencing"), counts);
     has_findings = mu_field_number(counts, "failed") + mu_field_number(counts, "warning") > 0;
-    mu_field_set(drill->report, "counts", counts);
-    if (!mu_tool_answer(drill->tool, json_incref(drill->report))) {
-        mu_drill_text_print(drill->tool, drill->report);
+    mu_field_set(drill->collector.report, "counts", counts);
+    if (!mu_tool_answer(drill->tool, json_incref(drill->collector.report))) {
+        mu_drill_text_print(drill->tool, drill->collector.report);
     }
     return has_findings || drill->collector.is_incomplete ? MU_TOOL_WARNED : MU_TOOL_OK;
 }
 
 static int
-drill_prepare(struct drill *drill)
+tests_run(struct drill *drill)
 {
     struct mu_tool *tool = drill->tool;
-    const struct mu_status *status = drill->snapshot->status;
     struct mu_state *state;
     uint32_t coordinator;
     int code = mu_snapshot_get_state(tool, &state, &coordinator);
@@ -295,29 +205,23 @@ drill_prepare(struct drill *drill)
     if (code) {
         return code;
     }
-    drill->overrides = mu_override_list(&tool->arena, drill->snapshot->config);
-    drill->is_active = mu_arena_new(&tool->arena, bool, status->nodes_count + 1);
-    drill->collector = (struct mu_drill_collector){
-        .tool = tool,
-        .connection = drill->collector.connection,
-        .scope = mu_drill_scope_make(&tool->arena, drill->snapshot),
-        .deadline =
-            mu_instant_after(mu_clock_now(), tool->timeout_ms >= 0 ? tool->timeout_ms : TIMEOUT_MS),
-        .absences = mu_arena_new(&tool->arena, const char *, status->nodes_count + 1)};
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        const struct mu_state_node *node = mu_state_find_node_by_name(state, status->nodes[i].name);
-
-        if (!node || node->state != MU_NODE_STATE_ACTIVE) {
-            drill->collector.absences[i] = "the node is offline";
-        }
-    }
-    return MU_TOOL_OK;
+    drill->collector.scope = mu_drill_scope_make(&tool->arena, drill->snapshot);
+    drill->collector.is_dry_run = tool->is_dry_run;
+    drill->collector.id =
+        mu_text_make(&tool->arena, "%d-%lld", (int)getpid(), (long long)mu_clock_monotonic_us());
+    drill->deadline =
+        mu_instant_after(mu_clock_now(), tool->timeout_ms >= 0 ? tool->timeout_ms : MU_DRILL_TIMEOUT_MS);
+    drill->scratch = *tool;
+    mu_arena_init(&drill->scratch.arena, (size_t)1 << 32);
+    code = mu_drill_collect(&drill->collector, state);
+    mu_arena_done(&drill->scratch.arena);
+    return code ? code : fencing_test(drill);
 }
 
 int
 mu_muster_drill_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct drill drill = {.tool = tool};
+    struct drill drill = {.tool = tool, .collector.io = {on_ask, on_fetch, on_pause, &drill}};
     int code;
 
     if (mu_local_daemon_is_remote()) {
@@ -332,23 +236,21 @@ mu_muster_drill_run(struct mu_tool *tool, int argc, char **argv)
     if (tool->file || tool->draft) {
         return mu_error_needs_cluster(tool);
     }
-    code = mu_client_open(tool, &drill.collector.connection);
+    code = mu_client_open(tool, &drill.connection);
     if (code) {
         return code;
     }
-    drill.rows = json_object();
-    code = rows_publish(&drill);
+    code = mu_drill_collect_publish(&drill.collector.io, NULL);
     code = code ? code : mu_snapshot_get(tool, &drill.snapshot);
     for (int i = 0; !code && i < argc; i++) {
         code = argument_select(&drill, argv[i]);
     }
-    code = code ? code : drill_prepare(&drill);
-    drill.report = json_pack("{s:s, s:o, s:[], s:[], s:[]}", "format", "drill-1", "at",
-                             mu_show_time(mu_tool_now_ms()), "tests", "without_standby", "fencing");
+    drill.collector.report =
+        json_pack("{s:s, s:o, s:[], s:[], s:[]}", "format", "drill-1", "at",
+                  mu_show_time(mu_tool_now_ms()), "tests", "without_standby", "fencing");
     code = code ? code : tests_run(&drill);
     code = code ? code : report_print(&drill);
-    mu_connection_close(drill.collector.connection);
-    json_decref(drill.rows);
-    json_decref(drill.report);
+    mu_connection_close(drill.connection);
+    json_decref(drill.collector.report);
     return code;
 }

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_DRILL_SCHEDULED_H
+#define MU_DAEMON_DRILL_SCHEDULED_H
+
+/* Scheduled drill: connects drill/collect.h to the daemon's socket.
+ *
+ * Invariant: it runs in a child process, because it blocks, and reads replies of remote nodes. */
+
+#include "base/errbuf.h"
+#include "node/core.h"
+
+/* Drills all resources. Sets 'err' if the drill could not finish. */
+void mu_drill_scheduled_run(const struct mu_core *core, struct mu_arena *arena, struct mu_errbuf *err);
+
+#endif /* MU_DAEMON_DRILL_SCHEDULED_H */

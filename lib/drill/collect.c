@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "drill/collect.h"
+
+#include "base/field.h"
+#include "drill/evaluate.h"
+#include "drill/json.h"
+#include "drill/results.h"
+
+enum {
+    PAUSE_MIN_MS = 40,
+    PAUSE_MAX_MS = 1000,
+    BATCH_ROWS_COUNT = 200,
+    RETEST_MS = 600000, /* After a failure or a change, if the interval is longer. */
+};
+
+struct probe {
+    uint32_t node;
+    struct mu_drill_site site;
+    json_t *reply; /* The newest one; null before the first. */
+};
+
+struct round {
+    struct mu_drill_collector *collector;
+    const char *resource;
+    const char *id;
+    json_t *wanted; /* The subjects of the active node, or null. */
+    bool has_moved; /* The resource is not where it was at the start of the drill. */
+};
+
+/* Starts the test, or polls it. */
+static int
+probe_step(const struct round *round, struct probe *probe)
+{
+    struct mu_drill_collector *collector = round->collector;
+    const char **absence = &collector->absences[probe->node];
+    json_t *task = probe->reply
+                       ? json_pack("{s:s}", "id", round->id)
+                       : json_pack("{s:s, s:s, s:b, s:b, s:O*}", "id", round->id, "resource",
+                                   round->resource, "active", probe->site.is_active, "validate",
+                                   !mu_drill_is_accepted(&probe->site, "validate-all", ""),
+                                   "wanted", round->wanted);
+    json_t *reply = NULL;
+    int code = 0;
+
+    if (!*absence && !collector->io.pause(collector->io.user, 0)) {
+        *absence = "the drill timed out; raise --timeout";
+    }
+    if (!*absence) {
+        code = collector->io.ask(collector->io.user, probe->site.node, task, &reply);
+    }
+    if (!*absence && !json_is_object(reply)) {
+        *absence = "the node did not reply";
+    }
+    json_decref(probe->reply);
+    probe->reply = *absence ? json_pack("{s:s}", "error", *absence) : json_incref(reply);
+    json_decref(reply);
+    json_decref(task);
+    return code;
+}
+
+static int
+probes_run(const struct round *round, struct probe *probes, size_t count)
+{
+    for (int pause_ms = PAUSE_MIN_MS;; pause_ms += pause_ms < PAUSE_MAX_MS ? pause_ms / 3 : 0) {
+        bool is_running = false;
+
+        for (size_t i = 0; i < count; i++) {
+            int code = !probes[i].reply || mu_field_is_true(probes[i].reply, "running")
+                           ? probe_step(round, &probes[i])
+                           : 0;
+
+            if (code) {
+                return code;
+            }
+            is_running |= mu_field_is_true(probes[i].reply, "running");
+        }
+        if (!is_running) {
+            return 0;
+        }
+        (void)round->collector->io.pause(round->collector->io.user, pause_ms);
+    }
+}
+
+/* A resource that has moved would be validated while it runs, and reported for its own port. */
+static int
+placement_check(struct round *round, uint32_t resource, struct mu_arena *arena)
+{
+    const struct mu_snapshot *now;
+    const int code = round->collector->io.fetch(round->collector->io.user, &now);
+
+    round->has_moved = code || !mu_drill_is_current(round->collector->scope, resource, now, arena);
+    return code;
+}
+
+/* Checksums stay here; the standby nodes get only names. */
+static json_t *
+wanted_build(json_t *reference)
+{
+    json_t *wanted = json_object();
+    const char *key;
+    json_t *subject;
+
+    json_object_foreach(reference, key, subject)
+    {
+        if (mu_field_is_true(subject, "exists")) {
+            mu_field_set(wanted, key,
+                         json_pack("{s:s, s:s, s:b}", "check", mu_drill_text(subject, "check"),
+                                   "name", mu_drill_text(subject, "name"), "compared",
+                                   json_object_get(subject, "digest") != NULL));
+        }
+    }
+    return wanted;
+}
+
+/* Without the inventory of the active node, a result could clear a finding that still applies. */
+static json_t *
+test_build(const struct round *round, const struct probe *probe, const struct probe *active,
+           struct mu_arena *arena)
+{
+    json_t *inventory = json_object_get(probe->reply, "inventory");
+    json_t *reference = json_object_get(active->reply, "inventory");
+    json_t *test = json_pack("{s:s, s:s, s:s?, s:s, s:n, s:[]}", "resource", round->resource,
+                             "node", probe->site.node, "compared_with", active->site.node, "result",
+                             "not tested", "text", "checks");
+
+    if (round->has_moved) {
+        mu_drill_set_text(
+            test, "text",
+            "the resource has changed its state; run \"muster wait\" and repeat the drill");
+    } else if (active->reply && !reference) {
+        mu_drill_set_text(test, "text",
+                          mu_text_make(arena, "cannot examine the active node \"%s\": %s",
+                                       active->site.node, mu_drill_text(active->reply, "error")));
+    } else if (inventory) {
+        (void)json_object_update_new(test,
+                                     mu_drill_evaluate(&probe->site, inventory, reference, arena));
+    } else {
+        mu_drill_set_text(test, "text", mu_drill_text(probe->reply, "error"));
+    }
+    round->collector->is_incomplete |= mu_drill_is(test, "result", "not tested");
+    return test;
+}
+
+static int
+round_run(struct mu_drill_collector *collector, uint32_t resource, const bool *is_tested,
+          json_t *tests)
+{
+    const struct mu_drill_scope *scope = collector->scope;
+    struct round round = {.collector = collector,
+                          .resource = scope->snapshot->config->resources[resource].id};
+    struct probe active = {.node = mu_drill_find_reference(scope, resource)};
+    MU_VEC(struct probe) probes = {0};
+    struct mu_arena arena;
+    int code = 0;
+
+    mu_arena_init(&arena, (size_t)1 << 32);
+    round.id = mu_text_make(&arena, "%s-%u", collector->id, resource);
+    for (uint32_t i = 0; i < scope->snapshot->status->nodes_count; i++) {
+        if (is_tested[i]) {
+            *mu_vec_add(&arena, &probes) =
+                (struct probe){i, mu_drill_site_make(scope, resource, i, &arena), NULL};
+        }
+    }
+    if (probes.count > 0 && active.node != MU_CONFIG_NONE) {
+        active.site = mu_drill_site_make(scope, resource, active.node, &arena);
+        code = probes_run(&round, &active, 1);
+        round.wanted = wanted_build(json_object_get(active.reply, "inventory"));
+    }
+    if (!code && probes.count > 0) {
+        code = placement_check(&round, resource, &arena);
+    }
+    if (!code && probes.count > 0 && !round.has_moved) {
+        code = probes_run(&round, probes.items, probes.count);
+        code = code ? code : placement_check(&round, resource, &arena);
+    }
+    for (size_t i = 0; i < probes.count; i++) {
+        (void)json_array_append_new(tests, test_build(&round, &probes.items[i], &active, &arena));
+        json_decref(probes.items[i].reply);
+    }
+    json_decref(active.reply);
+    json_decref(round.wanted);
+    mu_arena_done(&arena);
+    return code;
+}
+
+static json_t *
+untested_build(const char *resource, const char *node, const char *result, const char *cause)
+{
+    return json_pack("{s:s, s:s, s:n, s:s, s:s?, s:[]}", "resource", resource, "node", node,
+                     "compared_with", "result", result, "text", cause, "checks");
+}
+
+/* Reports the bans of users that leave a resource without a standby. They are not published,
+ * because the status shows a ban for exactly as long as it lasts. */
+static void
+bans_report(const struct mu_drill_collector *drill, uint32_t resource, json_t *tests)
+{
+    const struct mu_snapshot *snapshot = drill->scope->snapshot;
+    const struct mu_config *config = snapshot->config;
+
+    for (uint32_t i = 0; i < drill->overrides.count; i++) {
+        const struct mu_override *ban = &drill->overrides.items[i];
+        const uint32_t node =
+            ban->node ? mu_status_find_node(snapshot->status, ban->node) : MU_CONFIG_NONE;
+
+        if (ban->kind == MU_OVERRIDE_BAN && node != MU_CONFIG_NONE &&
+            (!drill->nodes || drill->nodes[node]) &&
+            mu_drill_is_within(config, resource, ban->resource)) {
+            const char *text = mu_text_make(
+                drill->scope->arena,
+                "a ban excludes this node; if it is left over, run \"muster resource clear %s\"",
+                config->resources[ban->resource].id);
+
+            (void)json_array_append_new(
+                tests, untested_build(config->resources[resource].id, ban->node, "warning", text));
+        }
+    }
+}
+
+static int
+resource_test(struct mu_drill_collector *drill, uint32_t resource, json_t *rows)
+{
+    const struct mu_snapshot *snapshot = drill->scope->snapshot;
+    const struct mu_config_resource *one = &snapshot->config->resources[resource];
+    struct mu_arena *arena = drill->scope->arena;
+    bool *is_tested = mu_arena_new(arena, bool, snapshot->status->nodes_count + 1);
+    uint32_t active = mu_drill_find_reference(drill->scope, resource);
+    json_t *tests = json_object_get(drill->report, "tests");
+    size_t first = json_array_size(tests);
+    int code;
+
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const char *node = snapshot->status->nodes[i].name;
+
+        if (!mu_drill_is_candidate(drill->scope, resource, i)) {
+            json_t *none = untested_build(one->id, node, "none", NULL);
+
+            mu_drill_results_add(rows, none, snapshot, arena);
+            json_decref(none);
+        } else if (drill->nodes && !drill->nodes[i]) {
+            continue;
+        } else if (one->bundle || drill->is_dry_run) {
+            (void)json_array_append_new(
+                tests, untested_build(one->id, node, "not tested",
+                                      one->bundle ? "bundles are not supported" : "dry run"));
+        } else {
+            is_tested[i] = true;
+        }
+    }
+    code = round_run(drill, resource, is_tested, tests);
+    for (size_t i = first; i < json_array_size(tests); i++) {
+        mu_drill_results_add(rows, json_array_get(tests, i), snapshot, arena);
+    }
+    if (first == json_array_size(tests) && !drill->nodes) {
+        (void)json_array_append_new(json_object_get(drill->report, "without_standby"),
+                                    json_string(one->id));
+    }
+    if (first == json_array_size(tests) && !drill->is_dry_run) {
+        bans_report(drill, resource, tests);
+    }
+    if (active != MU_CONFIG_NONE) {
+        drill->is_active[active] = true;
+    }
+    return code;
+}
+
+int
+mu_drill_collect_publish(const struct mu_drill_io *io, json_t *rows)
+{
+    json_t *document =
+        json_pack("{s:i, s:O*}", "format", 1, "rows", json_object_size(rows) > 0 ? rows : NULL);
+    json_t *reply = NULL;
+    const int code = io->ask(io->user, NULL, document, &reply);
+
+    (void)json_object_clear(rows);
+    json_decref(reply);
+    json_decref(document);
+    return code;
+}
+
+int
+mu_drill_collect(struct mu_drill_collector *collector, const struct mu_state *state)
+{
+    const struct mu_config *config = collector->scope->snapshot->config;
+    const struct mu_status *status = collector->scope->snapshot->status;
+    struct mu_arena *arena = collector->scope->arena;
+    json_t *rows = json_object();
+    int code = 0;
+
+    collector->overrides = mu_override_list(arena, config);
+    collector->is_active = mu_arena_new(arena, bool, status->nodes_count + 1);
+    collector->absences = mu_arena_new(arena, const char *, status->nodes_count + 1);
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_state_node *node = mu_state_find_node_by_name(state, status->nodes[i].name);
+
+        if (!node || node->state != MU_NODE_STATE_ACTIVE) {
+            collector->absences[i] = "the node is offline";
+        }
+    }
+    for (uint32_t i = 0; !code && i < config->resources_count; i++) {
+        if (collector->resources ? collector->resources[i] : mu_drill_is_covered(config, i)) {
+            code = resource_test(collector, i, rows);
+        }
+        if (!code && !collector->is_dry_run &&
+            (json_object_size(rows) >= BATCH_ROWS_COUNT || i + 1 == config->resources_count)) {
+            code = mu_drill_collect_publish(&collector->io, rows);
+        }
+    }
+    json_decref(rows);
+    return code;
+}
+
+bool
+mu_drill_collect_is_due(const json_t *summary, int64_t interval_ms, int64_t rested_ms, int64_t wall_ms)
+{
+    const json_t *counts = json_object_get(summary, "counts");
+    const int64_t age_ms = wall_ms - mu_field_time_or(summary, "at", wall_ms - interval_ms);
+
+    return (rested_ms >= interval_ms || rested_ms >= RETEST_MS) &&
+           (mu_field_number(counts, "failed") > 0 || mu_field_number(counts, "outdated") > 0 ||
+            age_ms >= interval_ms || -age_ms >= interval_ms);
+}
