@@ -45,6 +45,8 @@ MUTANTS = [
     Mutant("promoted-twice", "S1: .* is promoted on", [
         Edit("lib/replica/safety.c",
              "node->id != action->node_id && is_unseen(state, node, &subject)", "false")]),
+    Mutant("drill-not-released", "P4: ", [
+        Edit("lib/procedure/drill_step.c", ": MU_DRILL_RELEASING;", ": MU_DRILL_DONE;")], "drill"),
     Mutant("refused-in-force", "every client that asked for it was refused", [KEEP_STRAYS]),
     Mutant("acknowledged-lost", "S3: .* was acknowledged", [
         KEEP_STRAYS, Edit("cts/sim/check_changes.c", "if (wrong) {", "if (false) {")]),

@@ -21,6 +21,7 @@
 #include "cts/sim/sim_balance.h"
 #include "cts/sim/sim_client.h"
 #include "cts/sim/sim_config.h"
+#include "cts/sim/sim_drill.h"
 #include "cts/sim/sim_faults.h"
 #include "cts/sim/sim_feature.h"
 #include "cts/sim/sim_guard.h"
@@ -85,6 +86,7 @@ struct mu_sim {
     struct mu_sim_procedures procedures;
     struct mu_sim_update update;
     struct mu_sim_balance balance;
+    struct mu_sim_drill drill;
     struct mu_check checks;
     uint32_t active_features;
     bool is_failed;

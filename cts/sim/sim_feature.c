@@ -30,6 +30,7 @@ static const struct {
     [MU_SIM_VERDICT] = {"verdict", 220, 0, 0},
     [MU_SIM_UPDATE] = {"update", 270, 0, 0},
     [MU_SIM_BALANCE] = {"balance", 300, 0, 0},
+    [MU_SIM_DRILL] = {"drill", 270, 0, 0},
     [MU_SIM_NODE_LOSS] = {"node-loss", 500, BIT(MU_SIM_GUARDS), 0},
     [MU_SIM_DRIFT] = {"drift", 500, BIT(MU_SIM_GUARDS), 0},
     [MU_SIM_ROOM] = {"room", 500, BIT(MU_SIM_FORCE), 0},

@@ -35,6 +35,7 @@ enum mu_sim_feature {
     MU_SIM_VERDICT,
     MU_SIM_UPDATE,
     MU_SIM_BALANCE,
+    MU_SIM_DRILL,
     MU_SIM_PAIRED_COUNT, /* The others are variants, and are not in the table of pairs. */
     MU_SIM_NODE_LOSS = MU_SIM_PAIRED_COUNT,
     MU_SIM_DRIFT,

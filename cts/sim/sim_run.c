@@ -198,6 +198,9 @@ procedures_init(struct mu_sim *sim)
     if (mu_sim_has(&sim->options, MU_SIM_BALANCE)) {
         mu_sim_balance_init(sim);
     }
+    if (mu_sim_has(&sim->options, MU_SIM_DRILL)) {
+        mu_sim_drill_init(sim);
+    }
 }
 
 static void

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SIM_DRILL_H
+#define MU_SIM_DRILL_H
+
+/* Sim drill: starts live drills of every method during the faults, and aborts some of them.
+ *
+ * Unlike the command, it also starts drills that cannot succeed.
+ *
+ * Invariant (P4): every drill ends, and leaves no override behind. Only a drill that could not change
+ * the configuration, or whose record was lost, may leave its overrides to their expiry. */
+
+#include <stdbool.h>
+
+#include "base/prng.h"
+#include "base/vec.h"
+
+struct mu_sim;
+struct mu_state;
+
+struct mu_sim_drill {
+    struct mu_prng prng;
+    uint64_t owner;           /* Of the newest drill; counts from 1. */
+    uint32_t fence_target;    /* The node that its command has yet to fence, or 0. */
+    uint32_t serial;          /* Of its newest step that was checked. */
+    bool has_run_last;        /* mu_sim_drill_advance() has started its drill. */
+    MU_VEC(int64_t) expiries; /* Of the overrides of all drills. */
+};
+
+void mu_sim_drill_init(struct mu_sim *sim);
+
+/* Starts a drill in the recovered cluster, if the faults have admitted none. Returns whether it did. */
+bool mu_sim_drill_advance(struct mu_sim *sim, const struct mu_state *state);
+
+/* Checks the state of a node after each message. */
+void mu_sim_drill_check(struct mu_sim *sim, const struct mu_state *state);
+
+bool mu_sim_drill_has_override(const struct mu_sim *sim, const struct mu_state *state);
+
+#endif /* MU_SIM_DRILL_H */
