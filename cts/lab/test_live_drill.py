@@ -282,7 +282,12 @@ location fussy-not-remote fussies -inf: remote1
         coordinator = self.status()["cluster"]["coordinator"]
         with self.held_drill(coordinator, "web"):
             self.lab.cut(coordinator)
-            self.lab.wait(lambda: self.lab.is_on(coordinator), "the node is rebooted by its fencing")
+            other = next(node for node in self.lab.nodes if node != coordinator)
+            self.lab.wait(lambda: not self.lab.muster_status(other).get("overrides", True),
+                          "the next coordinator has ended the failover")
+            self.lab.wait(lambda: self.lab.nodes_told(other)[coordinator]["state"] == "offline",
+                          "the coordinator is fenced")
+            self.lab.boot(coordinator)
             self.lab.wait_online()
         self.assert_ended_on("node2")
 
@@ -310,13 +315,14 @@ location fussy-not-remote fussies -inf: remote1
 
     def test_user_with_acls(self):
         def drill(subject):
-            return self.lab.run("node1", "setpriv", "--reuid", "nobody", "--regid", "muster",
-                                "--clear-groups", "muster", "drill", "--live", "--yes", subject,
+            return self.lab.run("node1", "runuser", "-u", "operator1", "--",
+                                "muster", "drill", "--live", "--yes", subject,
                                 "--output", f"/tmp/{subject}.txt", check=False)
 
+        self.lab.shell("node1", "groupadd -f muster; useradd -G muster operator1")
         self.lab.muster("node1", "configure", "load", "update", "-", "--wait", text="""
 role mover read xpath:/cib write xpath://constraints
-acl_target nobody mover
+acl_target operator1 mover
 property enable-acl=true
 """)
         self.addCleanup(self.good, "configure", "property", "enable-acl=false")
@@ -363,6 +369,22 @@ property enable-acl=true
         self.assertIn("--allow-stop", self.refusal("node2", "--yes"))
         self.original = self.configuration()
         self.drill("node2", "--allow-stop")
+
+
+class TwoNodes(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def test_fencing_of_the_coordinator(self):
+        origin = self.status()["cluster"]["coordinator"]
+        other = next(node for node in self.lab.nodes if node != origin)
+        self.good("configure", "load", "update", "-", "--wait",
+                  text="primitive power stonith:fence_lab params pcmk_delay_max=1s op monitor interval=60s\n"
+                       f"primitive app {DUMMY} meta resource-stickiness=100\nlocation home app 10: {origin}")
+        self.lab.wait(lambda: self.status(other)["health"] == "healthy", "the cluster is healthy")
+        self.good("drill", "--live", "--yes", "--fence", origin, "--output", REPORT, node=other)
+        self.assertEqual(self.resource("app", other)["nodes"], [origin])
 
 
 if __name__ == "__main__":

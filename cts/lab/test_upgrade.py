@@ -202,6 +202,16 @@ class UpdateAcrossReleases(RollingUpgrade):
             self.lab.shell(node, f"rm {path} && cp {source} {path}")
         self.restart(node)
 
+    def test_a_live_drill_beside_the_old_release(self):
+        self.good("configure", "load", "update", "-", "--wait", text=(
+            "primitive power stonith:fence_lab\nrsc_defaults resource-stickiness=100\n"
+            "primitive app ocf:heartbeat:Dummy op monitor interval=60s\nlocation home app 1: node2\n"))
+        self.switch("node1", True)
+        for subject in "app", "node2":
+            self.lab.wait(lambda: self.status()["health"] == "healthy", "the cluster is healthy")
+            self.good("drill", "--live", "--yes", subject, "--output", f"/run/{subject}.txt")
+            self.assertEqual(self.resource("app")["nodes"], ["node2"])
+
     def test_a_paused_update_continues(self):
         self.good("configure", "load", "update", "-", "--wait", text=(
             "primitive power stonith:fence_lab\nrsc_defaults resource-stickiness=100\n" +
