@@ -409,6 +409,10 @@ mu_core_find_outdated(const struct mu_core *core)
 static bool
 has_work(const struct mu_state *state)
 {
+    /* A finished plan is followed by another, which can have more actions. */
+    if (state->config && state->actions_count > 0 && state->done_count == state->actions_count) {
+        return true;
+    }
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         if (!mu_remotes_is_retried(state, state->pending_ops[i].op.resource)) {
             return true;
