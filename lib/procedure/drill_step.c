@@ -198,6 +198,12 @@ has_arrived(const struct stepping *work, const struct mu_drill_service *service,
     if (work->progress->stage == MU_DRILL_AWAY) {
         return !service->had_score || has_score(work, service);
     }
+    /* After an incident, a clone can lack a node that the drill cannot bring back. */
+    if (work->progress->stage > MU_DRILL_AWAY && service->has_copies &&
+        (work->progress->outcomes[MU_DRILL_LEAVING].cause != MU_DRILL_CAUSE_COMPLETED ||
+         members_count(work) < work->progress->members_count)) {
+        return nodes.count > 0;
+    }
     if (work->progress->stage > MU_DRILL_AWAY) {
         return mu_drill_step_is_home(service, nodes) &&
                !(overrides_find(work, service->top) & FOUND_ONCE);

@@ -44,8 +44,7 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
     static const char *const causes[MU_DRILL_CAUSE_NO_FENCING + 1] = {
         [MU_DRILL_CAUSE_NODE_LOST] = "a node was lost during the drill; run \"muster history\"",
         [MU_DRILL_CAUSE_CHANGED] = "another change has overruled the drill; run \"muster revisions\"",
-        [MU_DRILL_CAUSE_REFUSED] = "cannot change the configuration; the drill's overrides expire by "
-                                   "themselves; run \"muster status\""};
+        [MU_DRILL_CAUSE_REFUSED] = "cannot change the drill's overrides, which expire; run \"muster status\""};
     const struct mu_drill_outcome *outcome = &drill->record.progress.outcomes[stage];
     struct mu_arena *arena = &drill->tool->arena;
     const char *text = "the cluster is not idle; run \"muster status\"";
