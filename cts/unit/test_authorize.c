@@ -238,6 +238,41 @@ START_TEST(many_secrets_do_not_multiply_the_cost_of_a_change)
 }
 END_TEST
 
+static const char *
+resources_with(const char *name, const char *value)
+{
+    return mu_text_make(&arena,
+                        DUMMY("web") "<primitive id='app' class='ocf' provider='heartbeat' "
+                        "type='Dummy'><instance_attributes id='s'><nvpair id='p' name='%s' "
+                        "value='%s'/></instance_attributes></primitive>",
+                        name, value);
+}
+
+START_TEST(a_correct_secret_is_refused_like_a_wrong_one)
+{
+    static const struct {
+        const char *name, *correct, *wrong, *shown;
+    } secrets[] = {{"password", "sesame", "barley", "[removed]"},
+                   {"dsn", "port=1 password=sesame", "port=1 password=barley",
+                    "port=1 password=[removed]"}};
+    const char *name = secrets[_i].name;
+    const char *correct = resources_with(name, secrets[_i].correct);
+    const char *xml = config_make(true, correct);
+    const struct mu_span span = {(const unsigned char *)xml, strlen(xml)};
+    struct mu_errbuf refusal;
+
+    ck_assert_int_eq(mu_state_set_config(&state, span, &err), 0);
+    ck_assert_int_eq(authorize_config(&auditor, resources_with(name, secrets[_i].wrong)), -EACCES);
+    refusal = err;
+    ck_assert_int_eq(authorize_config(&auditor, correct), -EACCES);
+    ck_assert_str_eq(err.text, refusal.text);
+    ck_assert_int_eq(authorize_config(&auditor, resources_with(name, secrets[_i].shown)), 0);
+    xml = mu_arena_strndup(&arena, (const char *)change.xml.data, change.xml.size);
+    ck_assert_ptr_nonnull(strstr(xml, "sesame"));
+    ck_assert_int_eq(authorize_config(&admin, correct), 0);
+}
+END_TEST
+
 START_TEST(a_change_outside_the_role_is_denied)
 {
     configure(true);
@@ -521,6 +556,7 @@ main(void)
                         (int)(sizeof(grants) / sizeof(grants[0])));
     tcase_add_test(tcase, hidden_objects_survive_a_change);
     tcase_add_test(tcase, many_secrets_do_not_multiply_the_cost_of_a_change);
+    tcase_add_loop_test(tcase, a_correct_secret_is_refused_like_a_wrong_one, 0, 2);
     tcase_add_test(tcase, a_change_outside_the_role_is_denied);
     tcase_add_test(tcase, a_reader_cannot_get_the_raw_state);
     tcase_add_test(tcase, jobs_belong_to_their_owner_and_root);

@@ -425,6 +425,28 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
                : request_authorize(client, &fence, scratch, err);
 }
 
+/* Once the placeholders are restored, a correct guess would look like no change. */
+static int
+guesses_check(const struct mu_acl_view *view, const struct mu_request *change,
+              struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    struct mu_doc *configuration;
+    struct mu_doc *sent;
+    int rc;
+
+    if (!view || !view->cib || view->is_reader || view->is_writer ||
+        change->type != MU_REQUEST_CONFIG || mu_doc_parse(change->xml, &configuration, NULL) < 0) {
+        return 0;
+    }
+    sent = mu_doc_new("cib");
+    mu_doc_append(mu_doc_edit(sent, mu_doc_root(sent)),
+                  mu_doc_make_copy(sent, mu_doc_root(configuration)));
+    rc = mu_acl_check_guesses(view->acl, sent, scratch, err);
+    mu_doc_free(sent);
+    mu_doc_free(configuration);
+    return rc;
+}
+
 int
 mu_authorize_change(const struct mu_authorize_client *client, const json_t *request,
                     struct mu_request *change, struct mu_arena *scratch,
@@ -435,6 +457,7 @@ mu_authorize_change(const struct mu_authorize_client *client, const json_t *requ
         client->state && !client->view ? client->state->config_xml : (struct mu_span){0};
     int rc = mu_request_complete(request, in_force, change, scratch, err);
 
+    rc = rc < 0 ? rc : guesses_check(client->view, change, scratch, err);
     rc = rc < 0 ? rc : mu_acl_view_restore(client->state, change, scratch, err);
     return rc < 0 ? rc : change_authorize(client, change, scratch, err);
 }

@@ -694,3 +694,44 @@ mu_acl_check_change(struct mu_arena *scratch, const struct mu_doc *from,
     }
     return changes_check(&(struct change){old, new, was, err}, is_there, scratch);
 }
+
+static bool
+has_guess(const struct row *row, const struct mu_doc_element *sent, struct mu_arena *scratch)
+{
+    for (unsigned i = 0; i < mu_doc_attributes_count(row->element); i++) {
+        const char *name = mu_doc_attribute_name(row->element, i);
+        const char *value = mu_doc_get(sent, name);
+        const char *shown = access_of(row) == MU_ACL_HIDDEN && strcmp(name, "id") != 0
+                                ? MU_NAMES_HIDDEN
+                                : mu_secret_mask_attribute(scratch, row->element, i, NULL);
+
+        if (value && shown != mu_doc_attribute_value(row->element, i) &&
+            strcmp(value, shown) != 0 && strcmp(value, MU_NAMES_HIDDEN) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int
+mu_acl_check_guesses(const struct mu_acl *acl, const struct mu_doc *sent,
+                     struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    const struct mu_acl *new = mu_acl_make(scratch, NULL, sent, acl->user);
+    struct mu_acl old = *acl;
+    struct mu_index old_index;
+    struct mu_index new_index;
+    const char **paths = paths_make(new, &new_index);
+
+    old.arena = scratch;
+    (void)paths_make(&old, &old_index);
+    for (uint32_t i = 0; i < new->rows_count; i++) {
+        uint32_t at = mu_index_find(&old_index, paths[i]);
+
+        if (at != MU_INDEX_NONE && access_of(&old.rows[at]) != MU_ACL_WRITE &&
+            has_guess(&old.rows[at], new->rows[i].element, scratch)) {
+            return mu_acl_check_write(acl, old.rows[at].element, "change", err);
+        }
+    }
+    return 0;
+}

@@ -96,8 +96,13 @@ MU_NODISCARD int mu_acl_check_change(struct mu_arena *scratch,
                                      const struct mu_acl_user *user,
                                      struct mu_errbuf *err);
 
-/* The same for one element: whether the user may change it. 'what' is what is wanted
- * of it, for the sentence. */
+/* Refuses 'sent', a CIB as the user has sent it, if it states a value that mu_acl_filter() hides.
+ * The result does not depend on whether that value is correct. */
+MU_NODISCARD int mu_acl_check_guesses(const struct mu_acl *acl, const struct mu_doc *sent,
+                                      struct mu_arena *scratch, struct mu_errbuf *err);
+
+/* As mu_acl_check_change(), for one element: whether the user may change it. 'what' is what is
+ * wanted of it, for the sentence. */
 MU_NODISCARD int mu_acl_check_write(const struct mu_acl *acl,
                                     const struct mu_doc_element *element,
                                     const char *what, struct mu_errbuf *err);
