@@ -192,6 +192,10 @@ class Node(Case):
         self.guard.send_signal(signal.SIGHUP)
         self.wait_log(" starting\n", 4)
         self.wait_feeds()
+        for count, number in enumerate((signal.SIGSEGV, signal.SIGSEGV, signal.SIGABRT), 5):
+            self.guard.send_signal(number)
+            self.wait_log(" starting\n", count)
+            self.wait_feeds()
         self.assertEqual(os.readlink(f"/proc/{self.guard.pid}/exe"), self.program)
         self.assertEqual(self.device.connections, connections)
         self.assertEqual(set(self.device.requests), {"get", "fires", "feed"})

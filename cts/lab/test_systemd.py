@@ -549,6 +549,24 @@ class Systemd(unittest.TestCase):
         self.assertEqual(run("sort /run/job.cgroup | uniq -d"), "", "it has started once")
         wait("! systemctl list-units --all 'muster-job-*' | grep scope", "the scope is gone")
 
+    def test_the_guard_restarts_while_musterd_and_corosync_stop(self):
+        if not self.has_daemon:
+            self.skipTest("musterd is not built")
+        run, wait = self.machine.run, self.machine.wait
+        pid = "systemctl show -p MainPID --value muster-guard"
+        self.addCleanup(run, "rm -rf /run/hold-stop /run/systemd/system/musterd.service.d;"
+                        " systemctl daemon-reload")
+        run("mkdir -p /run/systemd/system/musterd.service.d && { echo '[Service]';"
+            " grep ExecStop /etc/systemd/system/test-gated.service; }"
+            " >/run/systemd/system/musterd.service.d/hold.conf && systemctl daemon-reload")
+        run("systemctl start musterd && touch /run/hold-stop", timeout=300)
+        first = run(pid)
+        run("systemctl stop --no-block corosync && systemctl kill -s KILL muster-guard")
+        wait(f"test $({pid}) != {first} && muster-guard --status", "the guard is back")
+        self.assertEqual(run("systemctl is-active musterd", check=False), "deactivating")
+        run("rm /run/hold-stop && systemctl stop corosync && systemctl start musterd", timeout=300)
+        run("systemctl stop muster-guard && ! systemctl is-active musterd muster-guard.target")
+
     def test_shutdown_of_the_machine_stops_services_first(self):
         """The cluster stops what it runs while Corosync and the network are
         there, and systemd stops none of it before."""
@@ -567,7 +585,7 @@ class Systemd(unittest.TestCase):
         machine.write("etc/systemd/system/test-good.service",
                       "[Service]\nExecStart=/bin/sleep 100000\nExecStopPost="
                       + note % "unit" + "\n")
-        for unit in ("corosync", "musterd"):
+        for unit in ("corosync", "musterd", "muster-guard"):
             machine.write(f"etc/systemd/system/{unit}.service.d/note.conf",
                           "[Service]\nExecStopPost=" + note % unit + "\n")
         if not machine.boot():
@@ -589,7 +607,7 @@ class Systemd(unittest.TestCase):
         self.assertIsNotNone(machine.process.wait(timeout=300))
         with open(machine.path("var/log/order"), encoding="ascii") as file:
             self.assertEqual(file.read().split(),
-                             ["unit", "job", "musterd", "corosync", "network"])
+                             ["unit", "job", "musterd", "corosync", "muster-guard", "network"])
 
 
 class UnitWithSlowStop(unittest.TestCase):

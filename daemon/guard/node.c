@@ -4,7 +4,9 @@
 #include "daemon/guard/node.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -28,7 +30,11 @@ enum {
     EXIT_FLUSH_MS = 50,
     EXIT_CLOSE_MS = 5000,
     RESET_PAUSE_S = 5,
+    CRASH_PAUSE_MS = 50, /* As RestartSec. */
 };
+
+static struct mu_guardd_node *crash_node;
+static pid_t crash_pid; /* Disk workers inherit the handler. */
 
 /* The check also brings the program into the page cache. */
 static void
@@ -85,6 +91,40 @@ reload_continue(struct mu_guardd_node *node)
         mu_guardd_log(MU_TRACE_ERROR, "cannot execute \"%s\": %s; the present process continues",
                       reload->program, strerror(-error));
     }
+}
+
+/* During a shutdown, systemd restarts no unit, but the node still has resources to move. */
+static void
+on_crash(int number)
+{
+    static const char text[] = "muster-guard has crashed, and restarts itself\n";
+    struct mu_guardd_node *node = crash_node;
+
+    if (getpid() == crash_pid && node->phase == MU_GUARDD_RUNNING && !node->is_testing &&
+        !node->process.has_stop_signal && !node->process.has_shutdown_signal &&
+        !node->watchdog.worker.is_busy && node->watchdog.device.fd >= 0) {
+        (void)send(STDERR_FILENO, text, sizeof(text) - 1, MSG_DONTWAIT); /* The journal can hang. */
+        (void)poll(NULL, 0, CRASH_PAUSE_MS);
+        (void)mu_guardd_watchdog_exec(&node->watchdog, node->reload.program, node->reload.argv);
+    }
+    (void)raise(number);
+}
+
+static void
+crashes_catch(struct mu_guardd_node *node)
+{
+    static const int numbers[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
+    const struct sigaction action = {.sa_handler = on_crash, .sa_flags = (int)SA_RESETHAND};
+    sigset_t signals;
+
+    crash_node = node;
+    crash_pid = getpid();
+    (void)sigemptyset(&signals);
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        (void)sigaction(numbers[i], &action, NULL);
+        (void)sigaddset(&signals, numbers[i]);
+    }
+    (void)sigprocmask(SIG_UNBLOCK, &signals, NULL); /* The handler's mask outlives execve(). */
 }
 
 static void
@@ -275,6 +315,7 @@ mu_guardd_node_run(const struct mu_settings *settings, const struct mu_guardd_ch
     if (status != MU_GUARDD_EXIT_OK) {
         return status;
     }
+    crashes_catch(&node);
     mu_guardd_systemd_ready();
     while (node.phase == MU_GUARDD_RUNNING) {
         turn_run(&node);

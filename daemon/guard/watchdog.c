@@ -282,16 +282,26 @@ mu_guardd_watchdog_reset(struct mu_guardd_watchdog *watchdog, enum mu_guard_acti
 int
 mu_guardd_watchdog_exec(struct mu_guardd_watchdog *watchdog, const char *path, char **argv)
 {
+    enum { VARIABLES_MAX = 1024 };
+    static char *variables[VARIABLES_MAX + 1];
+    static char passed[sizeof(FD_VARIABLE) + sizeof("2147483647")];
     int fd = watchdog->device.fd;
-    char number[sizeof("2147483647")];
+    size_t count = 0;
     int error;
 
-    (void)mu_text_format(number, sizeof(number), "%d", fd);
-    if (fd < 0 || (setenv(FD_VARIABLE, number, 1) == 0 && fcntl(fd, F_SETFD, 0) == 0)) {
-        (void)execv(path, argv);
+    /* setenv() allocates, and the heap might be the cause of a crash. */
+    if (fd >= 0) {
+        (void)mu_text_format(passed, sizeof(passed), "%s=%d", FD_VARIABLE, fd);
+        variables[count++] = passed;
+    }
+    for (char **variable = environ; *variable && count < VARIABLES_MAX; variable++) {
+        variables[count++] = *variable;
+    }
+    variables[count] = NULL;
+    if (fd < 0 || fcntl(fd, F_SETFD, 0) == 0) {
+        (void)execve(path, argv, variables);
     }
     error = -errno;
-    (void)unsetenv(FD_VARIABLE);
     (void)fcntl(fd, F_SETFD, FD_CLOEXEC);
     return error;
 }
