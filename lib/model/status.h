@@ -160,6 +160,7 @@ struct mu_status_node {
     const char *avoid; /* The member that has just lost or failed to reach this remote node, or
                           null: another one is tried first. */
     bool is_reconnect_delayed; /* Its connection has just failed: it is not started yet. */
+    bool is_orphaned; /* Its connection was removed, but can start in order to empty the node. */
     const struct mu_pair *attributes; /* Transient ones, sorted by name;
                                   fail counts are among them under the names
                                   fail-count-RSC#OP_MS, last-failure-... */

@@ -10,6 +10,7 @@
 #include "node/core_private.h"
 #include "replica/evidence.h"
 #include "replica/remotes.h"
+#include "replica/removed.h"
 #include "replica/runner.h"
 
 /* Between two tries to reach a guest that is booting. */
@@ -109,27 +110,51 @@ try_refuse(struct mu_core *core, struct mu_core_link *link, const char *reason)
     mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED, reason);
 }
 
+/* Returns the newest configuration that has the connection of 'node', or null. */
+static const struct mu_config *
+config_find(struct mu_core *core, const struct mu_state_node *node)
+{
+    return mu_remotes_is_orphaned(&core->state, node)
+               ? mu_removed_read_config(&core->scratch, &core->state, node->name)
+               : core->state.config;
+}
+
+static struct mu_params
+start_params_resolve(struct mu_core *core, const struct mu_config *config, struct mu_op op)
+{
+    struct mu_params_context context = {.config = config, .now_ms = core->wall_ms};
+    struct mu_params params;
+
+    if (config == core->state.config) {
+        return params_resolve(core, op);
+    }
+    context.resource = mu_state_find_primitive(config, op.resource);
+    mu_params_resolve(&core->scratch, &context, op.name, 0, &params);
+    return params;
+}
+
 void
 mu_connection_try(struct mu_core *core, struct mu_core_link *link)
 {
     const struct mu_pending_op *pending =
         mu_state_find_pending_op(&core->state, link->number.op_id);
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
-    const struct mu_config_node *entry = node ? mu_remotes_find_config(&core->state, node) : NULL;
+    const struct mu_config *config = node ? config_find(core, node) : NULL;
+    const struct mu_config_node *entry = config ? mu_config_find_node(config, node->name) : NULL;
     struct mu_effect_link *effect;
     struct mu_params params;
     const char *address;
     const char *port_text;
     int64_t port = MU_LINK_PORT;
 
-    if (!pending || !entry) {
+    if (!pending || !entry || entry->connection == MU_CONFIG_NONE) {
         try_refuse(core, link, "the connection is no longer configured");
         return;
     }
-    params = params_resolve(core, pending->op);
+    params = start_params_resolve(core, config, pending->op);
     port_text = mu_pair_find(params.params, params.params_count, "port");
     address = address_read(&params, node->name);
-    if (strcmp(address, MU_BUNDLE_HOST_ADDRESS) == 0) {
+    if (config == core->state.config && strcmp(address, MU_BUNDLE_HOST_ADDRESS) == 0) {
         address = host_address(core, host_find(core, pending, entry));
     }
     if (!address) {
@@ -143,7 +168,7 @@ mu_connection_try(struct mu_core *core, struct mu_core_link *link)
         mu_params_digest(&params, link->params_digest);
         effect = mu_links_open(core, link);
         effect->node = node->name;
-        effect->salt = mu_remote_salt_find(core->state.config, entry, core->wall_ms);
+        effect->salt = mu_remote_salt_find(config, entry, core->wall_ms);
         effect->address = address;
         effect->port = (uint16_t)port;
     }

@@ -669,7 +669,7 @@ is_deadlocked(const struct mu_state *state, const struct mu_state_node *node)
            mu_runner_may_plan(state, container, MU_TASK_STOP);
 }
 
-/* No plan starts the connection: it is removed, or ordered after something that cannot start. */
+/* No plan starts the connection, for example because its container is to stop. */
 static bool
 is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {

@@ -91,6 +91,20 @@ mu_remotes_find_container(const struct mu_state *state, const struct mu_state_no
                : mu_state_get_attribute(node, MU_REMOTES_CONTAINER);
 }
 
+bool
+mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const char *container;
+
+    if (!node->is_remote || node->remote.kind == MU_REMOTE_KIND_BUNDLE || !state->config ||
+        mu_config_find_resource(state->config, node->name) != MU_CONFIG_NONE ||
+        mu_state_level(state) < MU_FEATURE_RECONNECT) {
+        return false;
+    }
+    container = mu_remotes_find_container(state, node);
+    return !container || mu_state_find_primitive(state->config, container) != MU_CONFIG_NONE;
+}
+
 const struct mu_state_node *
 mu_remotes_find_by_connection(const struct mu_state *state, const char *resource)
 {
@@ -99,6 +113,12 @@ mu_remotes_find_by_connection(const struct mu_state *state, const char *resource
                                                         : MU_CONFIG_NONE;
     const struct mu_state_node *node;
 
+    if (index == MU_CONFIG_NONE && state->remotes_count > 0 && state->removed_count > 0) {
+        node = mu_state_find_node(state, mu_state_remote_id(resource));
+        return node && strcmp(node->name, resource) == 0 && mu_remotes_is_orphaned(state, node)
+                   ? node
+                   : NULL;
+    }
     if (index == MU_CONFIG_NONE || config->resources[index].remote_node == MU_CONFIG_NONE) {
         return NULL;
     }

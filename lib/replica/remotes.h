@@ -52,6 +52,10 @@ const struct mu_config_node *mu_remotes_find_config(const struct mu_state *state
 const char *mu_remotes_find_container(const struct mu_state *state,
                                       const struct mu_state_node *node);
 
+/* Tells whether the connection of 'node' was removed, and is needed to empty the node. If its
+ * container was removed too, the stop of that container empties it. */
+bool mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node *node);
+
 /* Returns the node of the connection resource 'resource', or null if it is no connection. */
 const struct mu_state_node *mu_remotes_find_by_connection(const struct mu_state *state,
                                                           const char *resource);

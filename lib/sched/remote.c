@@ -5,6 +5,7 @@
 #include "sched/bundle.h"
 #include "sched/explain.h"
 #include "sched/node_state.h"
+#include "sched/setup.h"
 
 static void
 container_link(struct mu_sched *sched, struct mu_sched_resource *resource,
@@ -223,11 +224,25 @@ mu_remote_presume(struct mu_sched *sched)
     }
 }
 
+/* A removed connection that is lost has no history. */
+static void
+orphan_link(struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    const struct mu_status_resource known = {
+        .id = node->name, .class_name = "ocf", .provider = "pacemaker", .type = "remote"};
+
+    if (!node->connection && node->status->is_orphaned && sched->options->stop_removed_resources) {
+        mu_remote_link_removed(sched, mu_setup_removed(sched, &known), &known);
+    }
+}
+
 void
 mu_remote_judge(struct mu_sched *sched, struct mu_sched_node *node)
 {
-    bool is_leaving = node->is_shutting_down;
+    bool is_leaving;
 
+    orphan_link(sched, node);
+    is_leaving = node->is_shutting_down;
     if (node->connection && !node->is_live) {
         former_container_link(sched, node->connection);
     }

@@ -177,9 +177,29 @@ is_cancelled(const struct mu_sched_action *action)
            mu_action_find(action->resource, key, action->node);
 }
 
+/* A node that might have work is fenced unless it is reached, so its connection starts even after
+ * a resource that cannot. The next plan empties the node and stops the connection. */
+static void
+reconnect_unblock(const struct mu_sched *sched, struct mu_ordering *ordering)
+{
+    const struct mu_sched_resource *then = ordering->then_resource;
+    const struct mu_sched_node *node =
+        then && then->remote_node != MU_STATE_NONE ? &sched->nodes[then->remote_node] : NULL;
+
+    if (node && node->is_held && node->status->remote_state == MU_REMOTE_STATE_HELD &&
+        node->status->expected != MU_EXPECTED_DOWN && ordering->then_key == mu_key(MU_VERB_START) &&
+        (ordering->id || (ordering->first_resource && ordering->first_resource != then &&
+                          ordering->first_resource != then->container))) {
+        ordering->flags = MU_ORDER_ORDERED;
+    }
+}
+
 void
 mu_remote_order_run(struct mu_sched *sched)
 {
+    for (size_t i = 0; sched->has_remote && i < sched->orderings.count; i++) {
+        reconnect_unblock(sched, &sched->orderings.items[i]);
+    }
     for (size_t i = 0; sched->has_remote && i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];
 

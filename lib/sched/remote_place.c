@@ -212,7 +212,7 @@ is_stranded(const struct mu_sched *sched, const struct mu_sched_resource *connec
 
     if (node->status->remote_state != MU_REMOTE_STATE_HELD || !node->is_held ||
         node->status->expected == MU_EXPECTED_DOWN || !connection->is_managed ||
-        connection->is_removed || connection->is_blocked ||
+        (connection->is_removed && !node->status->is_orphaned) || connection->is_blocked ||
         (host_of(sched, connection) == MU_STATE_NONE && node->status->is_reconnect_delayed) ||
         (connection->container && connection->container->running_on.count != 1)) {
         return false;
