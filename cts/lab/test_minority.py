@@ -70,6 +70,7 @@ class ThreeNodes(Minority):
         self.wait_fenced("node3")
         self.assertTrue(self.status()["fencing"][0]["cause"])
         self.good("configure", "primitive", "newer", DUMMY)
+        self.good("job", "submit", "--hold", "--", "echo", "left behind")
 
         self.boot_alone("node3", "node1, node2")
         self.assertEqual(self.tool("status", node="node3").returncode, 2)
@@ -83,6 +84,7 @@ class ThreeNodes(Minority):
                          "powered off: node1, node2$")
         self.wait_running("node3")
         self.good("configure", "primitive", "forced", DUMMY, node="node3")
+        self.good("job", "submit", "--hold", "--", "echo", "same ID", node="node3")
         running = self.lab.files("node3", "/run/resource-agents/Dummy-web.state")
         self.lab.run("node3", "corosync-cfgtool", "-R")
         self.lab.wait(lambda: self.tool("node", "attribute", "node3", "set", "site", "north",
@@ -101,6 +103,11 @@ class ThreeNodes(Minority):
         self.assertIn("forced", shown)
         self.assertNotIn("newer", shown)
         self.assertIn("newer", self.lab.shell("node1", "cat /var/lib/muster/conflict/*.xml"))
+        notice = self.lab.wait(lambda: [one for one in self.status("node3")["problems"]
+                                        if "lacks (1)" in one["text"]], "the job is reported")
+        self.assertIn("command: echo 'left behind'",
+                      self.lab.shell("node1", "cat /var/lib/muster/conflict/*.jobs"))
+        self.good(*notice[0]["next"].split("run: muster ")[1].split())
         self.good("rollback", kept, "--yes", "--force")
         self.assertIn("newer", self.good("configure", "show"))
         self.assertRegex(self.good("cluster", "force-start", "--yes"), "powered off: node2$")

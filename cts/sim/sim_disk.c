@@ -131,6 +131,7 @@ commit(struct mu_sim_disk *disk, const struct mu_sim_write *write)
         disk->steps[disk->steps_count++] = write->record;
         break;
     case MU_PERSIST_CONFLICT:
+    case MU_PERSIST_LOST_JOBS:
         break; /* Never loaded. */
     case MU_PERSIST_DROP:
         forget_config(disk, write->record.revision);

@@ -291,7 +291,8 @@ conflict_perform(struct mu_store *store, struct job *job)
 {
     char name[MU_STORE_REVISION_SIZE + 8];
 
-    mu_text_format(name, sizeof(name), "%s.xml", job->revision);
+    mu_text_format(name, sizeof(name), "%s.%s", job->revision,
+                   job->type == MU_PERSIST_LOST_JOBS ? "jobs" : "xml");
     job_answer(store, job,
                mu_store_file_write(store->conflict_fd, name,
                                    (struct mu_span){job->bytes, job->size}));
@@ -321,6 +322,7 @@ job_perform(struct mu_store *store, struct job *job)
         drop_perform(store, job);
         break;
     case MU_PERSIST_CONFLICT:
+    case MU_PERSIST_LOST_JOBS:
         conflict_perform(store, job);
         break;
     }

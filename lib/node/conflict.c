@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "job/lost.h"
 #include "node/core_private.h"
 
 static const int64_t RETRY_MS = 10000;
@@ -38,6 +39,9 @@ void
 mu_conflict_reset(struct mu_core *core)
 {
     mu_storage_reset(core);
+    if (!core->force.lost_jobs.is_saved) {
+        core->force.lost_jobs.count = 0;
+    }
     if (!core->force.conflict.is_saved) {
         core->force.conflict = (struct mu_core_conflict){0};
     }
@@ -85,6 +89,36 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
 }
 
 void
+mu_conflict_note_jobs(struct mu_core *core, uint32_t count)
+{
+    if (count > 0) {
+        core->force.lost_jobs = (struct mu_core_lost_jobs){.count = count};
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
+                      "unfinished jobs on this node are unknown to the cluster after a forced "
+                      "start (%u); they are saved in the conflict/ subdirectory of the state "
+                      "directory",
+                      count);
+    }
+}
+
+static void
+lost_jobs_report(struct mu_core *core)
+{
+    struct mu_core_lost_jobs *lost = &core->force.lost_jobs;
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+    const struct mu_pair pair = {MU_JOB_LOST_ATTRIBUTE,
+                                 mu_text_make(&core->scratch, "%u", lost->count)};
+
+    if (self && mu_text_equal_or_null(mu_state_get_attribute(self, pair.name), pair.value)) {
+        *lost = (struct mu_core_lost_jobs){0};
+    } else if (self && self->state == MU_NODE_STATE_ACTIVE &&
+               mu_instant_is_due(lost->due, core->now)) {
+        lost->due = mu_instant_after(core->now, RETRY_MS);
+        mu_outbox_send_attribute(core, self->name, &pair);
+    }
+}
+
+void
 mu_conflict_consider(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
@@ -97,6 +131,9 @@ mu_conflict_consider(struct mu_core *core)
                                     .xml = conflict->xml,
                                     .is_kept = true};
 
+    if (core->force.lost_jobs.is_saved && core->phase == MU_CORE_ACTIVE) {
+        lost_jobs_report(core);
+    }
     if (!conflict->is_saved || core->phase != MU_CORE_ACTIVE) {
         return;
     }
@@ -123,7 +160,11 @@ mu_conflict_consider(struct mu_core *core)
 }
 
 void
-mu_conflict_saved(struct mu_core *core)
+mu_conflict_saved(struct mu_core *core, bool is_jobs)
 {
-    core->force.conflict.is_saved = core->force.conflict.xml.size > 0;
+    if (is_jobs) {
+        core->force.lost_jobs.is_saved = core->force.lost_jobs.count > 0;
+    } else {
+        core->force.conflict.is_saved = core->force.conflict.xml.size > 0;
+    }
 }

@@ -84,6 +84,7 @@ enum mu_persist_type {
                           accepted. */
     MU_PERSIST_CONFLICT, /* A configuration, as XML, that is about to be replaced;
                             for users only, never loaded. */
+    MU_PERSIST_LOST_JOBS, /* The same for jobs, as text. */
 };
 
 struct mu_effect_persist {

@@ -23,6 +23,13 @@ struct mu_core_conflict {
     struct mu_instant due; /* Not proposed before this time. */
 };
 
+/* Jobs from this disk that the cluster lacks; see job/lost.h. */
+struct mu_core_lost_jobs {
+    uint32_t count; /* 0: there are none, or they are reported. */
+    bool is_saved;
+    struct mu_instant due; /* Not reported before this time. */
+};
+
 /* Forced operation. */
 struct mu_core_force {
     uint32_t confirmed_ids[MU_MEMBERS_COUNT_MAX]; /* Confirmed off while we wait. */
@@ -30,6 +37,7 @@ struct mu_core_force {
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     bool is_applied;   /* The members have applied a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
+    struct mu_core_lost_jobs lost_jobs;
 };
 
 /* force.c: "cluster force-start"; and the confirmation that one node is off, while this
@@ -57,7 +65,9 @@ bool mu_conflict_check(struct mu_core *core, struct mu_span xml,
                        const struct mu_revision *newest);
 /* Proposes the revision that keeps it. Called after every event. */
 void mu_conflict_consider(struct mu_core *core);
-/* Its copy is on disk. */
-void mu_conflict_saved(struct mu_core *core);
+/* Its copy, or that of the lost jobs, is on disk. */
+void mu_conflict_saved(struct mu_core *core, bool is_jobs);
+/* The cluster lacks 'count' jobs from this disk. */
+void mu_conflict_note_jobs(struct mu_core *core, uint32_t count);
 
 #endif /* MU_NODE_FORCE_H */

@@ -16,6 +16,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "job/lost.h"
 #include "node/core_private.h"
 #include "replica/remotes_kept.h"
 #include "replica/removed.h"
@@ -331,6 +332,42 @@ kept_load(struct mu_core *core, struct mu_span bytes)
     tickets_expire(core, kept.boot_id);
 }
 
+/* What all batches need for a moment would not fit into the scratch arena of one event. */
+static void
+steps_replay(const struct mu_core *core, struct mu_jobs *jobs, struct mu_arena *arena)
+{
+    struct mu_arena scratch;
+
+    mu_arena_init(&scratch, core->scratch.size_max);
+    for (size_t i = 0; i < core->storage.record.steps.count; i++) {
+        const struct mu_core_step *step = &core->storage.record.steps.items[i];
+
+        for (uint32_t k = 0; k <= step->missed.count; k++) {
+            mu_apply_jobs_replay(jobs, arena, &scratch,
+                                 k < step->missed.count ? step->missed.items[k] : step->batch);
+            mu_arena_reset(&scratch);
+        }
+    }
+    mu_arena_done(&scratch);
+}
+
+/* Describes the jobs on this disk that the state lacks, and returns their number. */
+static uint32_t
+lost_jobs_describe(struct mu_core *core, struct mu_span *ret_text)
+{
+    struct record record = {0};
+    struct mu_text_buffer text;
+    uint32_t count = 0;
+
+    mu_text_buffer_init(&text, &core->scratch);
+    if (mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
+        steps_replay(core, &record.jobs, &core->scratch);
+        count = mu_job_lost_describe(&record.jobs, &core->state.jobs, &text);
+    }
+    *ret_text = (struct mu_span){(const unsigned char *)text.data, text.length};
+    return count;
+}
+
 void
 mu_storage_compare(struct mu_core *core)
 {
@@ -352,25 +389,9 @@ mu_storage_compare(struct mu_core *core)
          mu_conflict_check(core, record.xml,
                            &record.revisions.items[record.revisions.count - 1])) ||
         own != theirs;
-}
-
-/* What all batches need for a moment would not fit into the scratch arena of one event. */
-static void
-steps_replay(struct mu_core *core)
-{
-    struct mu_arena scratch;
-
-    mu_arena_init(&scratch, core->scratch.size_max);
-    for (size_t i = 0; i < core->storage.record.steps.count; i++) {
-        const struct mu_core_step *step = &core->storage.record.steps.items[i];
-
-        for (uint32_t k = 0; k <= step->missed.count; k++) {
-            mu_apply_jobs_replay(&core->state.jobs, &core->state_arena, &scratch,
-                                 k < step->missed.count ? step->missed.items[k] : step->batch);
-            mu_arena_reset(&scratch);
-        }
+    if (core->storage.record.is_superseded) {
+        mu_conflict_note_jobs(core, lost_jobs_describe(core, &(struct mu_span){0}));
     }
-    mu_arena_done(&scratch);
 }
 
 void
@@ -403,7 +424,7 @@ mu_storage_load(struct mu_core *core, bool is_forced)
     mu_removed_load(state, &core->scratch);
     state->jobs = record.jobs;
     if (fallback.size == 0) {
-        steps_replay(core);
+        steps_replay(core, &state->jobs, &core->state_arena);
     }
 }
 
@@ -970,6 +991,27 @@ is_config_held(const struct mu_core *core)
     return !is_new && !mu_instant_is_due(core->storage.config_hold, core->now);
 }
 
+/* Saves what only this disk has. Returns whether the record must wait for that. */
+static bool
+conflict_persist(struct mu_core *core, bool is_held)
+{
+    bool is_jobs = core->force.lost_jobs.count > 0 && !core->force.lost_jobs.is_saved;
+    struct mu_span bytes = core->force.conflict.xml;
+    bool is_due = is_jobs || (bytes.size > 0 && !core->force.conflict.is_saved);
+
+    if (is_due && !is_held) {
+        if (is_jobs) {
+            (void)lost_jobs_describe(core, &bytes);
+        }
+        config_persist(core, is_jobs ? MU_PERSIST_LOST_JOBS : MU_PERSIST_CONFLICT,
+                       core->storage.record.place.epoch, core->storage.record.place.index)
+            ->bytes = bytes;
+        core->storage.is_saving = true;
+        core->storage.is_saving_jobs = is_jobs;
+    }
+    return is_due;
+}
+
 /* Brings the newest configuration on disk to what the state says, and answers
  * for a proposal. Returns whether a promise may be made with what is there. */
 static bool
@@ -979,18 +1021,13 @@ config_consider(struct mu_core *core)
     enum standing standing = standing_of(core);
     struct record record;
 
-    if (core->force.conflict.xml.size > 0 && !core->force.conflict.is_saved) {
-        if (!is_held) {
-            config_persist(core, MU_PERSIST_CONFLICT, core->storage.record.place.epoch,
-                           core->storage.record.place.index)
-                ->bytes = core->force.conflict.xml;
-            core->storage.is_saving = true;
-        }
+    if (conflict_persist(core, is_held)) {
         return false;
     }
     /* A fenced daemon exits before it can propose the conflict as a revision. The next
      * one finds it only if the record stays. */
-    if (core->execution.is_fenced && core->force.conflict.xml.size > 0) {
+    if (core->execution.is_fenced &&
+        (core->force.conflict.xml.size > 0 || core->force.lost_jobs.count > 0)) {
         return false;
     }
     if (standing == STANDING_STRAY) {
@@ -1163,7 +1200,7 @@ config_answered(struct mu_core *core, int error)
     core->storage.is_dropping = false;
     core->storage.is_saving = false;
     if (is_saving && error == 0) {
-        mu_conflict_saved(core);
+        mu_conflict_saved(core, core->storage.is_saving_jobs);
         return;
     }
     if (error == 0) {

@@ -62,6 +62,7 @@ struct mu_core_storage {
     uint64_t config_persist_id; /* Under way, or 0. */
     bool is_dropping;           /* It removes the newest of 'record'. */
     bool is_saving;             /* It writes the file of 'conflict'. */
+    bool is_saving_jobs;        /* With 'is_saving': it writes that of 'lost_jobs' instead. */
     struct mu_core_place failed; /* What could not be stored last. */
     struct mu_core_step step;   /* Under way, if it has an index. */
     struct mu_backlog backlog;

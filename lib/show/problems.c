@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "base/vec.h"
 #include "explain/why.h"
+#include "job/lost.h"
 #include "model/failcount.h"
 #include "model/lease.h"
 #include "model/lookup.h"
@@ -426,6 +427,16 @@ add_reset(struct report *report, const struct mu_state_node *node)
 }
 
 static void
+add_lost_jobs(struct report *report, const struct mu_state_node *node)
+{
+    const char *count = mu_state_get_attribute(node, MU_JOB_LOST_ATTRIBUTE);
+
+    if (count && !node->is_remote) {
+        add(report, mu_job_lost_report(report->arena, node->name, count));
+    }
+}
+
+static void
 add_nodes(struct report *report)
 {
     const struct mu_state *state = report->sight->state;
@@ -483,6 +494,7 @@ add_nodes(struct report *report)
         case MU_NODE_STATE_ACTIVE:
             add_pending_request(report, node);
             add_reset(report, node);
+            add_lost_jobs(report, node);
             continue;
         }
         add(report, &problem);
@@ -513,6 +525,7 @@ add_remote_nodes(struct report *report)
         if (node->executor_id != 0) {
             add_pending_request(report, node);
             add_reset(report, node);
+            add_lost_jobs(report, node);
         }
     }
 }

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "job/lost.h"
+
+#include <inttypes.h>
+
+#include "job/shell_words.h"
+#include "job/spec.h"
+
+static void
+string_add(struct mu_text_buffer *text, const char *name, const char *value)
+{
+    if (*value) {
+        mu_text_buffer_add(text, "  %s: %s\n", name, mu_shell_words_quote(text->arena, value));
+    }
+}
+
+static void
+number_add(struct mu_text_buffer *text, const char *name, int64_t value)
+{
+    if (value != 0) {
+        mu_text_buffer_add(text, "  %s: %" PRId64 "\n", name, value);
+    }
+}
+
+static void
+spec_describe(const struct mu_job_spec *spec, struct mu_text_buffer *text)
+{
+    string_add(text, "directory", spec->folder);
+    string_add(text, "output", spec->output);
+    for (uint32_t i = 0; i < spec->environment_count; i++) {
+        const struct mu_pair *pair = &spec->environment[i];
+
+        string_add(text, "env", mu_text_make(text->arena, "%s=%s", pair->name, pair->value));
+    }
+    string_add(text, "script", spec->script);
+    mu_text_buffer_add(text, "  command:");
+    for (uint32_t i = 0; i < spec->words_count; i++) {
+        mu_text_buffer_add(text, " %s", mu_shell_words_quote(text->arena, spec->words[i]));
+    }
+    mu_text_buffer_add(text, "\n");
+}
+
+static void
+job_describe(const struct mu_job *job, struct mu_text_buffer *text)
+{
+    struct mu_job_spec spec;
+
+    mu_text_buffer_add(text, "job %" PRIu64 "%s%s\n", job->id, job->is_held ? ", held" : "",
+                       job->is_once ? ", at most once" : "");
+    mu_text_buffer_add(text, "  tasks: %u, from %u to %u; %u succeeded, %u were running\n",
+                       job->parts, mu_job_task_index(job, 1), mu_job_task_index(job, job->parts),
+                       job->counts.ok, job->running);
+    string_add(text, "name", job->name);
+    string_add(text, "user", job->user);
+    string_add(text, "schedule", job->series);
+    string_add(text, "queue", job->queue);
+    string_add(text, "node", job->node);
+    string_add(text, "resource", job->resource);
+    number_add(text, "priority", job->priority);
+    number_add(text, "parallel tasks", job->at_once);
+    number_add(text, "retries", job->retries);
+    number_add(text, "retry delay (ms)", job->retry_delay_ms);
+    number_add(text, "time limit (ms)", job->limit_ms);
+    number_add(text, "earliest start (Unix time)", job->not_before_ms / 1000);
+    number_add(text, "latest start (Unix time)", job->begin_by_ms / 1000);
+    for (uint32_t i = 0; i < job->needs_count; i++) {
+        mu_text_buffer_add(text, "  needs: %s=%d\n", job->needs[i].name, job->needs[i].amount);
+    }
+    for (uint32_t i = 0; i < job->after_count; i++) {
+        mu_text_buffer_add(text, "  after: job %" PRIu64 ", %s\n", job->after[i],
+                           mu_job_after_name(job->after_kinds[i]));
+    }
+    if (mu_job_spec_read(job->spec, text->arena, &spec) == 0) {
+        spec_describe(&spec, text);
+    }
+}
+
+uint32_t
+mu_job_lost_describe(const struct mu_jobs *stored, const struct mu_jobs *current,
+                     struct mu_text_buffer *text)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < stored->jobs_count; i++) {
+        const struct mu_job *job = &stored->jobs[i];
+        const struct mu_job *known = mu_job_table_find(current, job->id);
+
+        /* The forced nodes can have given the ID to another job. */
+        if (job->ended_ms == 0 &&
+            (!known || known->incarnation != job->incarnation || known->request != job->request)) {
+            job_describe(job, text);
+            count++;
+        }
+    }
+    return count;
+}
+
+struct mu_diagnostic *
+mu_job_lost_report(struct mu_arena *arena, const char *node, const char *count)
+{
+    const struct mu_diagnostic notice = {
+        .severity = MU_SEVERITY_NOTICE,
+        .object = node,
+        .message = mu_text_make(arena,
+                                "the node rejoined with unfinished jobs that the cluster lacks "
+                                "(%s); they are saved and do not run",
+                                count),
+        .detail = mu_text_make(arena,
+                               "see ONE NODE LEFT in muster-recovery(7); to dismiss, run: muster "
+                               "node status-attr %s delete " MU_JOB_LOST_ATTRIBUTE,
+                               node)};
+
+    return mu_arena_copy(arena, &notice, sizeof(notice));
+}
