@@ -265,8 +265,9 @@ class MixedLinks(LabTest):
         if lab.shell("node1", "ip address add fd00::1/128 dev lo || echo failed"):
             self.skipTest("this machine has no IPv6")
         for number, node in enumerate(lab.nodes, 1):
+            lab.shell(node, "for n in 1 2 3; do echo fd00::$n six$n; done >>/etc/hosts")
             lab.shell(node, f"ip address replace fd00::{number}/128 dev lo && sed -i -E"
-                            r" 's/nodeid: (.)/&\n  ring1_addr: fd00::\1/'"
+                            r" 's/nodeid: (.)/&\n  ring1_addr: six\1/'"
                             " /etc/corosync/corosync.conf")
         lab.run("node1", "corosync-cfgtool", "-R")
         lab.wait(lambda: "fd00" + "00" * 13 + "02" in lab.shell(

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/panic.h"
 #include "base/text.h"
 #include "sys/file_io.h"
 
@@ -48,11 +49,12 @@ addresses_read(corosync_cfg_handle_t cfg, struct mu_site_node *node)
 }
 
 static void
-address_parse(const char *text, struct mu_guard_address *to)
+address_parse(char *text, struct mu_guard_address *to)
 {
     struct mu_guard_address four = {.ip = {[10] = 0xff, [11] = 0xff}, .port = MU_GUARD_PORT};
     struct mu_guard_address six = {.port = MU_GUARD_PORT};
 
+    text[strcspn(text, "%")] = '\0'; /* knet appends a scope even to a global address. */
     if (inet_pton(AF_INET, text, four.ip + 12) == 1) {
         *to = four;
     } else if (inet_pton(AF_INET6, text, six.ip) == 1) {
@@ -61,13 +63,20 @@ address_parse(const char *text, struct mu_guard_address *to)
 }
 
 /* Corosync reports every link with the address family of the first, which garbles the others
- * if IPv4 and IPv6 are mixed. A numeric address in the nodelist is therefore preferred. */
+ * if IPv4 and IPv6 are mixed. A numeric address in the nodelist is therefore preferred, and for a
+ * name the address that knet uses. */
 static void
-addresses_correct(cmap_handle_t cmap, unsigned position, struct mu_site_node *node)
+addresses_correct(cmap_handle_t cmap, corosync_cfg_handle_t cfg, unsigned position,
+                  struct mu_site_node *node)
 {
+    struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
     struct mu_guard_address addresses[MU_GUARD_LINKS_MAX];
     uint32_t count = 0;
 
+    mu_assert(status);
+    if (node->addresses_count > 1) {
+        (void)corosync_cfg_node_status_get(cfg, node->id, CFG_NODE_STATUS_V1, status);
+    }
     memcpy(addresses, node->addresses, sizeof(addresses));
     for (unsigned link = 0; link < MU_GUARD_LINKS_MAX; link++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -75,10 +84,12 @@ addresses_correct(cmap_handle_t cmap, unsigned position, struct mu_site_node *no
 
         mu_text_format(key, sizeof(key), "nodelist.node.%u.ring%u_addr", position, link);
         if (cmap_get_string(cmap, key, &text) == CS_OK) {
+            address_parse(status->link_status[link].dst_ipaddr, &addresses[count]);
             address_parse(text, &addresses[count++]);
             free(text);
         }
     }
+    free(status);
     if (count == node->addresses_count) {
         memcpy(node->addresses, addresses, sizeof(addresses));
     }
@@ -86,7 +97,8 @@ addresses_correct(cmap_handle_t cmap, unsigned position, struct mu_site_node *no
 
 /* Takes the configured votes, because votequorum knows only those of the nodes that it has seen. */
 static void
-nodelist_read(cmap_handle_t cmap, struct mu_site_node *nodes, uint32_t count)
+nodelist_read(cmap_handle_t cmap, corosync_cfg_handle_t cfg, struct mu_site_node *nodes,
+              uint32_t count)
 {
     for (unsigned position = 0; position < MU_MEMBERS_COUNT_MAX; position++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -100,7 +112,7 @@ nodelist_read(cmap_handle_t cmap, struct mu_site_node *nodes, uint32_t count)
         for (uint32_t i = 0; i < count; i++) {
             if (nodes[i].id == id) {
                 (void)cmap_get_uint32(cmap, key, &nodes[i].votes);
-                addresses_correct(cmap, position, &nodes[i]);
+                addresses_correct(cmap, cfg, position, &nodes[i]);
             }
         }
     }
@@ -170,7 +182,7 @@ mu_ring_site_read(struct mu_arena *arena, cmap_handle_t cmap, corosync_cfg_handl
             return NULL;
         }
     }
-    nodelist_read(cmap, nodes, map->nodes_count);
+    nodelist_read(cmap, cfg, nodes, map->nodes_count);
     (void)cmap_get_uint8(cmap, "quorum.last_man_standing", &is_last_man_standing);
     *site = (struct mu_site){.nodes = nodes,
                              .nodes_count = map->nodes_count,
