@@ -277,6 +277,25 @@ START_TEST(a_guard_that_could_still_bind_is_awaited_with_self_fencing_off)
 }
 END_TEST
 
+START_TEST(a_node_that_is_not_covered_gets_its_watchdog_back)
+{
+    arm("");
+    configure(ON,
+              "<primitive id='watchdog' class='stonith' type='fence_watchdog'>"
+              "<instance_attributes id='i'><nvpair id='h' name='pcmk_host_list' value='n2'/>"
+              "</instance_attributes></primitive>",
+              "");
+    ck_assert(!world.order.is_wanted && mu_core_get_guarding(world.core).has_watchdog);
+    world.report.state = MU_GUARD_DISABLED;
+    world.report.is_bound = false;
+    order_answer();
+    run(500);
+    ck_assert(!mu_core_get_guarding(world.core).has_watchdog);
+    configure(ON, "", "");
+    ck_assert(mu_core_get_guarding(world.core).has_watchdog);
+}
+END_TEST
+
 START_TEST(a_bound_record_without_a_guard_gives_starts_back)
 {
     link_post(false, true);
@@ -516,6 +535,7 @@ main(void)
     tcase_add_test(tcase, without_self_fencing_a_silent_guard_delays_nothing);
     tcase_add_test(tcase, a_start_waits_for_a_report_that_answers_its_order);
     tcase_add_test(tcase, a_guard_that_could_still_bind_is_awaited_with_self_fencing_off);
+    tcase_add_test(tcase, a_node_that_is_not_covered_gets_its_watchdog_back);
     tcase_add_loop_test(tcase, a_bound_record_without_a_guard_gives_starts_back, 0, 2);
     tcase_add_test(tcase, a_restart_of_the_guard_changes_no_attribute);
     tcase_add_test(tcase, an_attribute_that_was_overwritten_is_set_again);

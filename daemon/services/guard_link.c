@@ -295,7 +295,7 @@ mu_guard_link_send(struct mu_guard_link *link, const struct mu_guard_order *orde
     if (link->fd < 0) {
         return;
     }
-    if (mu_core_get_guarding(link->config.core).is_gated) {
+    if (mu_core_get_guarding(link->config.core).has_watchdog) {
         mu_watchdog_yield(link->config.watchdog);
     }
     mu_arena_reset(&link->order_arena);
@@ -316,8 +316,8 @@ is_watchdog_due(const struct mu_guard_link *link)
 {
     struct mu_core_guarding guarding = mu_core_get_guarding(link->config.core);
 
-    return mu_watchdog_is_released(link->config.watchdog) && !guarding.is_on &&
-           !guarding.is_gated && mu_core_get_phase(link->config.core) == MU_CORE_ACTIVE;
+    return mu_watchdog_is_released(link->config.watchdog) && !guarding.has_watchdog &&
+           mu_core_get_phase(link->config.core) == MU_CORE_ACTIVE;
 }
 
 static void
@@ -338,7 +338,7 @@ mu_guard_link_update(struct mu_guard_link *link)
 {
     struct mu_core_guarding guarding = mu_core_get_guarding(link->config.core);
 
-    if (guarding.is_gated) {
+    if (guarding.is_gated && guarding.has_watchdog) {
         mu_watchdog_yield(link->config.watchdog);
     }
     if (guarding.is_on && !link->was_on) {

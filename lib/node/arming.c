@@ -247,20 +247,28 @@ mu_arming_may_be_fenced(const struct mu_core *core)
 
 /* Only a connected guard binds, and only after an order that says NONE. The first such order
  * follows the first report, which shows whether the guard wants to bind. */
-bool
-mu_arming_is_gated(const struct mu_core *core)
+static bool
+may_be_bound(const struct mu_core_arming *arming)
 {
-    const struct mu_core_arming *arming = &core->arming;
     const struct mu_guard_report *report = arming->report;
 
-    if (arming->is_connected && arming->policy.is_on) {
-        return true;
-    }
     if (!report) {
         return arming->is_record_bound;
     }
     return report->is_bound || report->state != MU_GUARD_DISABLED ||
            report->order_number < arming->wanted_number;
+}
+
+bool
+mu_arming_is_gated(const struct mu_core *core)
+{
+    return (core->arming.is_connected && core->arming.policy.is_on) || may_be_bound(&core->arming);
+}
+
+bool
+mu_arming_needs_watchdog(const struct mu_core *core)
+{
+    return core->arming.policy.is_covered || may_be_bound(&core->arming);
 }
 
 bool

@@ -73,6 +73,9 @@ void mu_arming_leave(struct mu_core *core);
 
 /* Tells whether work needs the guard's consent. */
 bool mu_arming_is_gated(const struct mu_core *core);
+
+/* Tells whether the guard uses the watchdog, or can be ordered to at any moment. */
+bool mu_arming_needs_watchdog(const struct mu_core *core);
 /* Tells whether work may be launched now. */
 bool mu_arming_is_open(const struct mu_core *core);
 /* The same, and announces the work to the guard. A caller that is refused asks again later. */

@@ -346,6 +346,7 @@ mu_core_get_guarding(const struct mu_core *core)
 {
     return (struct mu_core_guarding){.is_on = core->arming.policy.is_on,
                                      .is_gated = mu_arming_is_gated(core),
+                                     .has_watchdog = mu_arming_needs_watchdog(core),
                                      .is_bound = mu_arming_is_bound(core)};
 }
 

@@ -61,7 +61,8 @@ bool mu_core_is_deaf(const struct mu_core *core, struct mu_instant now);
 /* The part that the guard has on this node. */
 struct mu_core_guarding {
     bool is_on;    /* Self-fencing, in the newest configuration that this node had. */
-    bool is_gated; /* Work needs the guard's consent, and the watchdog is the guard's. */
+    bool is_gated; /* Work needs the guard's consent. */
+    bool has_watchdog; /* The watchdog is the guard's, so musterd must not open it. */
     bool is_bound; /* The guard reports that the node is armed. */
 };
 struct mu_core_guarding mu_core_get_guarding(const struct mu_core *core);
