@@ -14,6 +14,8 @@ static const int64_t RETRY_SOON_MS = 1000;
 static const int64_t RETRY_MISBEHAVED_MS = 5000;
 /* An executor gives an attempt up after 3 to 6 s. One that has not even said so hangs. */
 static const int64_t ATTEMPT_MS_MAX = 8000;
+/* A link that ends sooner during a split was probably taken back by the other half. */
+static const int64_t CONTESTED_MS = 30000;
 /* How long a node without a link waits for a plan that would connect it. */
 static const int64_t ABANDONED_MS = 30000;
 /* Without a route, attempts fail at once, but the other links take this long to fall silent. */
@@ -162,13 +164,41 @@ loss_settle(struct mu_apply *apply, struct mu_state_node *node, const char *why)
     }
 }
 
+/* Returns the pause before the link of 'node', which is ending, is made again. */
+static int64_t
+loss_pause_ms(const struct mu_state *state, const struct mu_state_node *node,
+              enum mu_link_cause cause)
+{
+    int64_t held_ms = state->time_ms - node->remote.failed_ms;
+
+    if (cause != MU_LINK_CAUSE_CLOSED) {
+        return cause == MU_LINK_CAUSE_MISBEHAVED ? RETRY_MISBEHAVED_MS : 0;
+    }
+    /* The other half keeps taking it. A longer pause would risk the lease if that half fails. */
+    if (held_ms < CONTESTED_MS && state->is_quorate && !mu_remotes_is_decisive(state) &&
+        mu_state_level(state) >= MU_FEATURE_RECONNECT) {
+        return MU_REMOTES_RETRY_MS;
+    }
+    return held_ms < RETRY_SOON_MS ? RETRY_SOON_MS : 0;
+}
+
+/* Tells whether 'node' is in the pause of a contested link. */
+static bool
+is_backing_off(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->remote.cause == MU_LINK_CAUSE_CLOSED && node->remote.attempts == 0 &&
+           node->state == MU_NODE_STATE_LOST_GRACE &&
+           node->remote.retry_ms > state->time_ms + RETRY_SOON_MS &&
+           mu_state_level(state) >= MU_FEATURE_RECONNECT;
+}
+
 void
 mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
                    const struct mu_link_loss *loss)
 {
     struct mu_state *state = apply->state;
     struct mu_state_remote *remote = &node->remote;
-    bool was_brief = state->time_ms - remote->failed_ms < RETRY_SOON_MS;
+    int64_t pause_ms = loss_pause_ms(state, node, loss->cause);
 
     remote->avoid_id = node->executor_id;
     mu_apply_link_cut(apply, node);
@@ -183,11 +213,7 @@ mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
     }
     loss_settle(apply, node,
                 mu_text_make(apply->scratch, "its connection was lost: %s", loss->reason));
-    remote->retry_ms = loss->cause == MU_LINK_CAUSE_MISBEHAVED
-                           ? state->time_ms + RETRY_MISBEHAVED_MS
-                       : loss->cause == MU_LINK_CAUSE_CLOSED && was_brief
-                           ? state->time_ms + RETRY_SOON_MS
-                           : 0;
+    remote->retry_ms = pause_ms > 0 ? state->time_ms + pause_ms : 0;
 }
 
 void
@@ -709,7 +735,8 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
                 give_up(apply, node, "no member can run its connection");
             }
         }
-        if (node->remote.retry_ms != 0 && node->remote.retry_ms <= state->time_ms) {
+        if (node->remote.retry_ms != 0 && (node->remote.retry_ms <= state->time_ms ||
+                                           (is_decisive && is_backing_off(state, node)))) {
             node->remote.retry_ms = 0;
             is_retry_due = true;
         }
