@@ -414,9 +414,9 @@ add_pending_request(struct report *report, const struct mu_state_node *node)
 static void
 add_reset(struct report *report, const struct mu_state_node *node)
 {
-    const char *cause = mu_state_get_attribute(node, MU_LEASE_ATTRIBUTE_RESET);
+    const char *cause = mu_fence_lease_status(node).last_reset;
 
-    if (cause && *cause && report->sight->wall_ms - node->since_ms < RESET_SHOWN_MS) {
+    if (*cause && report->sight->wall_ms - node->since_ms < RESET_SHOWN_MS) {
         add(report, &(struct mu_diagnostic){
                         .severity = MU_SEVERITY_NOTICE,
                         .object = node->name,
@@ -1410,9 +1410,9 @@ stand_resets(const struct report *report, struct mu_alert_stand *stand)
     MU_VEC(struct mu_alert_reset) resets = {0};
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const char *cause = mu_state_get_attribute(&state->nodes[i], MU_LEASE_ATTRIBUTE_RESET);
+        const char *cause = mu_fence_lease_status(&state->nodes[i]).last_reset;
 
-        if (cause && *cause && state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
+        if (*cause && state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
             *mu_vec_add(report->arena, &resets) =
                 (struct mu_alert_reset){state->nodes[i].name, cause};
         }
