@@ -705,6 +705,17 @@ is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
            (!mu_runner_may_plan(state, node->name, MU_TASK_START) || is_deadlocked(state, node));
 }
 
+/* Tells whether 'node' has become overdue in the last 'step_ms', and needs a new plan for that. */
+static bool
+has_become_overdue(const struct mu_state *state, const struct mu_state_node *node, int64_t step_ms)
+{
+    int64_t overdue_ms = state->time_ms - node->remote.failed_ms - MU_REMOTES_OVERDUE_MS;
+
+    return overdue_ms >= 0 && overdue_ms < step_ms &&
+           mu_state_level(state) >= MU_FEATURE_RECONNECT &&
+           !mu_runner_may_plan(state, node->name, MU_TASK_START);
+}
+
 void
 mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
 {
@@ -733,6 +744,8 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
                 is_retry_due = true;
             } else if (is_decisive && is_abandoned(state, node)) {
                 give_up(apply, node, "no member can run its connection");
+            } else if (is_decisive && has_become_overdue(state, node, elapsed_ms - skipped_ms)) {
+                is_retry_due = true;
             }
         }
         if (node->remote.retry_ms != 0 && (node->remote.retry_ms <= state->time_ms ||

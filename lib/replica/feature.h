@@ -28,8 +28,8 @@ enum {
     MU_FEATURE_FALLBACK = 9,
     /* A remote node that only a conflicting configuration names is unclean. */
     MU_FEATURE_STRAY_REMOTE = 9,
-    /* A removed connection starts again until its node is empty, and the halves of a split pause
-     * before they take a connection back. */
+    /* A removed or blocked connection starts until its node is empty, and the halves of a split
+     * pause before they take a connection back. */
     MU_FEATURE_RECONNECT = 9,
     /* The state records that a remote node has shut down cleanly. */
     MU_FEATURE_REMOTE_SHUTDOWN = 9,

@@ -13,6 +13,8 @@ enum {
     MU_REMOTES_HANG_MS = 5000,
     /* The pause between attempts to connect, unless reconnect_interval is set. */
     MU_REMOTES_RETRY_MS = 10000,
+    /* After this time without a link, no ordering blocks the connection of a node with work. */
+    MU_REMOTES_OVERDUE_MS = 20000,
     /* Fencing never pauses for fewer unreachable nodes, unless one of two voters is alone and
      * reaches none. */
     MU_REMOTES_PAUSE_COUNT_MIN = 5,

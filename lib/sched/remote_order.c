@@ -186,7 +186,7 @@ reconnect_unblock(const struct mu_sched *sched, struct mu_ordering *ordering)
     const struct mu_sched_node *node =
         then && then->remote_node != MU_STATE_NONE ? &sched->nodes[then->remote_node] : NULL;
 
-    if (node && node->is_held && node->status->remote_state == MU_REMOTE_STATE_HELD &&
+    if (node && node->is_held && node->status->is_overdue &&
         node->status->expected != MU_EXPECTED_DOWN && ordering->then_key == mu_key(MU_VERB_START) &&
         (ordering->id || (ordering->first_resource && ordering->first_resource != then &&
                           ordering->first_resource != then->container))) {
