@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """When agents begin and end in the nodes, as the kernel says."""
 
+import contextlib
 import ctypes
+import os
 import socket
 import struct
 
@@ -45,6 +47,9 @@ class AgentTrace:
         self.journal = journal
         self.agents = {}           # running agents by pid
         self.socket = open_trace()
+        # An agent's command line can be read only until it exits, which takes milliseconds.
+        with contextlib.suppress(OSError):
+            os.sched_setscheduler(0, os.SCHED_FIFO | os.SCHED_RESET_ON_FORK, os.sched_param(1))
         loop.watch(self.socket, self.on_input)
 
     def on_input(self):
