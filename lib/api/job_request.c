@@ -345,9 +345,8 @@ form_after(struct form *form, const char *name, enum mu_job_after kind, struct m
     }
 }
 
-/* Accepted means obeyed: what is not known here is refused. */
-static void
-form_check_names(struct form *form)
+static bool
+is_field(const char *name)
 {
     static const char *const names[] = {
         "name",     "command",       "user",        "uid",      "folder",  "output",
@@ -357,14 +356,20 @@ form_check_names(struct form *form)
         "left_out", "first_index",   "index_step",  "after_failure", "after_any",
         "retry_delay_ms", "script",  "output_pattern", "next_due_ms", "calendar", "manual",
         "directory"};
+
+    return MU_ANY(field, names, MU_COUNT(names), strcmp(*field, name) == 0);
+}
+
+/* Accepted means obeyed: what is not known here is refused. */
+static void
+form_check_names(struct form *form)
+{
     const char *name;
     json_t *value;
 
     json_object_foreach(form->json, name, value)
     {
-        bool is_known = MU_ANY(item, names, MU_COUNT(names), strcmp(*item, name) == 0);
-
-        if (!is_known) {
+        if (!is_field(name)) {
             form_refuse(form,
                         "unknown job field \"%.64s\"; the client might "
                         "be newer than musterd",

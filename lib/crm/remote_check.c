@@ -110,8 +110,8 @@ connection_check(const struct mu_config_resource *connection, struct mu_report *
 static void
 guest_check(const struct mu_config_resource *resource, struct mu_report *report)
 {
-    static const char *const options[] = {"remote-addr", "remote-port", "remote-connect-timeout",
-                                          "remote-allow-migrate"};
+    static const char options[] =
+        "remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate";
     const char *guest = value_of(&resource->meta, "remote-node");
 
     for (uint32_t i = 0; i < resource->meta.count; i++) {
@@ -119,9 +119,8 @@ guest_check(const struct mu_config_resource *resource, struct mu_report *report)
 
         for (uint32_t k = 0; k < block->pairs_count; k++) {
             const char *name = block->pairs[k].name;
-            bool is_option = MU_ANY(option, options, MU_COUNT(options), strcmp(name, *option) == 0);
 
-            if (!is_option && strcmp(name, "remote-node") != 0) {
+            if (!mu_names_is_among(name, options)) {
                 continue;
             }
             if (block->rule || resource->kind != MU_RESOURCE_PRIMITIVE) {

@@ -267,8 +267,11 @@ rooms_make(const struct making *making, const struct mu_state_node *node,
             const char *value = mu_config_lookup(blocks, name, &making->input, NULL);
             struct mu_job_room *room;
             int32_t amount;
-            bool is_known = MU_ANY(item, rooms.items, rooms.count, strcmp(item->name, name) == 0);
+            bool is_known = false;
 
+            for (size_t m = 0; m < rooms.count; m++) {
+                is_known |= strcmp(rooms.items[m].name, name) == 0;
+            }
             if (is_known || !value || mu_text_parse_score(value, &amount) < 0) {
                 continue;
             }

@@ -292,6 +292,13 @@ counts_forget(struct mu_arena *arena, struct mu_status_node *node,
     }
 }
 
+static bool
+has_failed(const struct mu_status_resource *resource)
+{
+    return MU_ANY(op, resource->ops, resource->ops_count,
+                  op->is_failure || op->status > MU_OP_STATUS_CANCELLED);
+}
+
 struct mu_snapshot *
 mu_inject_forgotten(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     uint32_t node, uint32_t resource, bool is_all)
@@ -305,11 +312,8 @@ mu_inject_forgotten(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     for (uint32_t i = 0; i < where->resources_count; i++) {
         const struct mu_status_resource *one = &where->resources[i];
-        bool has_failed = MU_ANY(op, one->ops, one->ops_count,
-                                 op->is_failure || op->status > MU_OP_STATUS_CANCELLED);
 
-        if (!is_of(&about, one->id, strlen(one->id)) ||
-            (!is_all && !has_failed)) {
+        if (!is_of(&about, one->id, strlen(one->id)) || (!is_all && !has_failed(one))) {
             resources[kept++] = *one;
         }
     }
