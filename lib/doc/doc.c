@@ -82,7 +82,7 @@ mu_doc_line(const struct mu_doc_element *node)
 const char *
 mu_doc_get(const struct mu_doc_element *element, const char *name)
 {
-    for (unsigned i = 0; i < element->attributes_count; i++) {
+    for (unsigned i = 0; element && i < element->attributes_count; i++) {
         if (mu_text_equal(element->attributes[i].name, name)) {
             return element->attributes[i].value;
         }
@@ -132,7 +132,7 @@ element_from(const struct mu_doc_element *node)
 const struct mu_doc_element *
 (mu_doc_first)(const struct mu_doc_element *element)
 {
-    return element_from(element->first);
+    return element ? element_from(element->first) : NULL;
 }
 
 const struct mu_doc_element *

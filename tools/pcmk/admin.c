@@ -15,6 +15,7 @@
 #include "tools/common/client/live.h"
 #include "tools/common/client/machines.h"
 #include "tools/common/config/cib_edit.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/pairs.h"
 #include "tools/pcmk/pcmk.h"
@@ -110,8 +111,7 @@ static void
 nodes_add(struct mu_text_buffer *text, const struct call *call,
           const struct mu_doc_element *top, const char *type)
 {
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
+    mu_xml_walk(one, top) {
         const char *own_type;
         const char *name = mu_pcmk_pairs_node_name(one, &own_type);
         const char *id = mu_doc_is(one, "node") ? mu_doc_get(one, "id") : NULL;

@@ -15,6 +15,7 @@
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/capture.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -174,12 +175,10 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
     struct mu_text_buffer text;
     struct mu_doc *doc;
 
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)xml, size}, &doc,
-                     NULL)) {
+    if (mu_doc_parse(mu_tool_span(xml, size), &doc, NULL)) {
         return xml;
     }
-    for (const struct mu_doc_element *one = mu_doc_root(doc); one;
-         one = mu_doc_walk(one, mu_doc_root(doc))) {
+    mu_xml_walk(one, mu_doc_root(doc)) {
         const char *name = mu_doc_get(one, "name");
 
         if (name && mu_doc_is(one, "parameter") &&
@@ -189,11 +188,8 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
     }
     actions = mu_doc_first_named(mu_doc_root(doc), "actions");
     for (size_t i = 0; i < 2 && actions; i++) {
-        struct mu_doc_element *one =
-            mu_doc_add(mu_doc_edit(doc, actions), "action");
-
-        mu_doc_set(one, "name", added[i]);
-        mu_doc_set(one, "timeout", "20s");
+        mu_xml_add(mu_doc_edit(doc, actions), "action",
+                   MU_XML_PAIRS("name", added[i], "timeout", "20s"));
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_pretty(mu_doc_root(doc), 0, &text);

@@ -9,6 +9,7 @@
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/pcmk.h"
 
 enum { EXIT_SOFTWARE = 70 };
@@ -32,10 +33,7 @@ mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const char *path)
         return NULL;
     }
     if (size > 0 &&
-        mu_doc_parse(
-            (struct mu_span){(const unsigned char *)(text ? text : content),
-                             size},
-            &doc, &err)) {
+        mu_doc_parse(mu_tool_span((text ? text : content), size), &doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, text ? "the XML" : path, &err);
         return NULL;
     }
@@ -118,11 +116,8 @@ mu_pcmk_xml_refusal(int error)
 static enum mu_cib_edit_touched
 touched_of(const struct mu_doc_element *element)
 {
-    for (const struct mu_doc_element *one = element; one;
-         one = mu_doc_parent(one)) {
-        if (mu_doc_is(one, "configuration")) {
-            return MU_CIB_EDIT_CONFIGURATION;
-        }
+    if (mu_xml_find_ancestor(element, "configuration")) {
+        return MU_CIB_EDIT_CONFIGURATION;
     }
     return element ? MU_CIB_EDIT_STATUS : MU_CIB_EDIT_NOTHING;
 }

@@ -15,6 +15,7 @@
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -365,14 +366,11 @@ failed_print(struct mu_tool *tool, const struct mu_doc_element *failed,
 {
     struct mu_doc *doc = mu_doc_new("failed");
     struct mu_doc_element *update =
-        mu_doc_add(mu_doc_edit(doc, mu_doc_root(doc)), "failed_update");
+        mu_xml_add(mu_doc_edit(doc, mu_doc_root(doc)), "failed_update",
+                   MU_XML_PAIRS("id", mu_doc_get(failed, "id"), "object_type",
+                                mu_doc_name(failed), "operation", "cib_create",
+                                "reason", reason));
 
-    if (mu_doc_get(failed, "id")) {
-        mu_doc_set(update, "id", mu_doc_get(failed, "id"));
-    }
-    mu_doc_set(update, "object_type", mu_doc_name(failed));
-    mu_doc_set(update, "operation", "cib_create");
-    mu_doc_set(update, "reason", reason);
     mu_doc_append(update, mu_doc_make_copy(doc, failed));
     mu_pcmk_xml_print(tool, mu_doc_root(doc));
     mu_doc_free(doc);

@@ -11,6 +11,7 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "sched/sched.h"
+#include "tools/common/config/xml.h"
 
 enum {
     RC_NOT_INSTALLED = 5,
@@ -247,7 +248,7 @@ document_read(struct mu_classic *classic, const struct mu_doc *doc)
 
     classic->descriptions =
         mu_arena_new(classic->arena, const char *, (size_t)config->resources_count + 1);
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+    mu_xml_walk(one, top) {
         const char *id = mu_doc_get(one, "id");
         const char *description = mu_doc_get(one, "description");
         const char *tag =

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "model/peer_words.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
 enum {
@@ -53,17 +54,14 @@ operation_write(const struct mu_classic_writer *writer,
     struct mu_arena *arena = writer->arena;
     bool has_timing = writer->view.has_timing;
     bool has_durations = has_timing && !op->lacks_durations;
-    const char *const *pairs = MU_CLASSIC_PAIRS(
-        "call", mu_classic_number(arena, op->call_id), "task", task_of(op),
-        "rc", mu_classic_number(arena, op->rc), "rc_text",
-        mu_peer_words_rc(op->rc), "interval",
-        op->key.interval_ms > 0 ? milliseconds(arena, op->key.interval_ms) : NULL,
-        "last-rc-change",
-        has_timing && op->last_change_ms > 0
-            ? mu_classic_words_time(arena, op->last_change_ms)
-            : NULL,
-        "exec-time", has_durations ? milliseconds(arena, op->exec_ms) : NULL,
-        "queue-time", has_durations ? milliseconds(arena, op->queue_ms) : NULL);
+    const char *const *pairs = MU_XML_PAIRS(
+        "call", mu_classic_number(arena, op->call_id), "task", task_of(op), "rc",
+        mu_classic_number(arena, op->rc), "rc_text", mu_peer_words_rc(op->rc), "interval",
+        op->key.interval_ms > 0 ? milliseconds(arena, op->key.interval_ms) : NULL, "last-rc-change",
+        has_timing && op->last_change_ms > 0 ? mu_classic_words_time(arena, op->last_change_ms)
+                                             : NULL,
+        "exec-time", has_durations ? milliseconds(arena, op->exec_ms) : NULL, "queue-time",
+        has_durations ? milliseconds(arena, op->queue_ms) : NULL);
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, arena);
@@ -95,9 +93,9 @@ resource_write(const struct mu_classic_writer *writer, uint32_t node,
     const char *failures = count > 0 ? mu_classic_number(arena, count) : NULL;
     const char *last =
         last_ms > 0 ? mu_classic_words_time(arena, last_ms) : NULL;
-    const char *const *pairs = MU_CLASSIC_PAIRS(
-        "id", id, "orphan", "false", "migration-threshold", threshold,
-        "fail-count", failures, "last-failure", last);
+    const char *const *pairs =
+        MU_XML_PAIRS("id", id, "orphan", "false", "migration-threshold", threshold, "fail-count",
+                     failures, "last-failure", last);
     const char *line = mu_text_make(
         arena, "%s: migration-threshold=%s%s%s%s", id, threshold,
         failures ? " fail-count=" : "", failures ? failures : "",
@@ -280,19 +278,14 @@ failure_write(const struct mu_classic_writer *writer,
                                       : sentence_write)(failure, node, &line);
     mu_classic_page_add(
         writer->page, line.data, "failure",
-        MU_CLASSIC_PAIRS(
-            "op_key", key_of(arena, failure), "node", node, "exitstatus",
-            mu_peer_words_rc(op->rc), "exitreason",
-            op->exit_reason ? op->exit_reason : "none", "exitcode",
-            mu_classic_number(arena, op->rc), "call",
-            mu_classic_number(arena, op->call_id), "status",
-            mu_peer_words_status(op->status), "last-rc-change",
-            has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL,
-            "queued",
-            has_durations ? mu_classic_number(arena, op->queue_ms) : NULL,
-            "exec",
-            has_durations ? mu_classic_number(arena, op->exec_ms) : NULL,
-            "interval",
+        MU_XML_PAIRS(
+            "op_key", key_of(arena, failure), "node", node, "exitstatus", mu_peer_words_rc(op->rc),
+            "exitreason", op->exit_reason ? op->exit_reason : "none", "exitcode",
+            mu_classic_number(arena, op->rc), "call", mu_classic_number(arena, op->call_id),
+            "status", mu_peer_words_status(op->status), "last-rc-change",
+            has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL, "queued",
+            has_durations ? mu_classic_number(arena, op->queue_ms) : NULL, "exec",
+            has_durations ? mu_classic_number(arena, op->exec_ms) : NULL, "interval",
             has_time ? mu_classic_number(arena, op->key.interval_ms) : NULL, "task",
             has_time ? op->key.name : NULL));
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
 const char *
@@ -36,7 +37,7 @@ mu_classic_nodes_open(const struct mu_classic_writer *writer, uint32_t node)
         mu_text_make(writer->arena, "Node: %s",
                      mu_classic_nodes_label(writer, node)),
         "node",
-        MU_CLASSIC_PAIRS("name", mu_classic_node_name(writer->classic, node)));
+        MU_XML_PAIRS("name", mu_classic_node_name(writer->classic, node)));
 }
 
 static void
@@ -48,7 +49,7 @@ element_write(const struct mu_classic_writer *writer, uint32_t node)
 
     mu_classic_page_open(
         writer->page, NULL, "node",
-        MU_CLASSIC_PAIRS(
+        MU_XML_PAIRS(
             "name", one->name, "id", one->id ? one->id : one->name, "online",
             mu_classic_truth(state->is_online), "standby",
             mu_classic_truth(state->is_standby), "standby_onfail",
@@ -191,7 +192,7 @@ attribute_write(const struct mu_classic_writer *writer, uint32_t node,
         writer->page,
         mu_text_make(writer->arena, "%-32s\t: %-10s%s", name, value, remark),
         "attribute",
-        MU_CLASSIC_PAIRS(
+        MU_XML_PAIRS(
             "name", name, "value", value, "expected",
             expected < 0 ? NULL : mu_classic_number(writer->arena, expected)));
 }

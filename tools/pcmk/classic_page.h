@@ -36,8 +36,6 @@ struct mu_classic_page {
     bool has_section;     /* The next section needs an empty line first. */
 };
 
-#define MU_CLASSIC_PAIRS(...) ((const char *const[]){__VA_ARGS__, NULL})
-
 /* Opens a list. Without 'heading' it only indents its entries. */
 void mu_classic_page_open(struct mu_classic_page *page, const char *heading,
                           const char *tag, const char *const *pairs);

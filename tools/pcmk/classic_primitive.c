@@ -6,6 +6,7 @@
 
 #include "model/names.h"
 #include "model/peer_words.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
 /* Returns the word for the operation in flight, or null. */
@@ -115,7 +116,7 @@ element_write(const struct mu_classic_writer *writer,
 
     mu_classic_page_open(
         writer->page, NULL, "resource",
-        MU_CLASSIC_PAIRS(
+        MU_XML_PAIRS(
             "id", item->id, "resource_agent", item->agent, "role",
             state_of(writer, item), "target_role", item->wanted, "active",
             mu_classic_truth(mu_classic_is_active(item, false)), "orphaned",
@@ -136,7 +137,7 @@ element_write(const struct mu_classic_writer *writer,
 
         mu_classic_page_add(
             writer->page, NULL, "node",
-            MU_CLASSIC_PAIRS(
+            MU_XML_PAIRS(
                 "name", node->name, "id", node->id ? node->id : node->name,
                 "cached",
                 mu_classic_truth(

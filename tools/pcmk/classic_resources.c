@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "model/peer_words.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
 static bool
@@ -48,7 +49,7 @@ group_open(const struct mu_classic_writer *writer,
         mu_text_make(writer->arena, "Resource Group: %s%s", group->id,
                      mu_classic_words_flags(writer->arena, flags, 3)),
         "group",
-        MU_CLASSIC_PAIRS(
+        MU_XML_PAIRS(
             "id", group->id, "number_resources",
             mu_classic_number(writer->arena, (int64_t)group->children.count),
             "managed", mu_classic_truth(is_managed(group)), "disabled",
@@ -239,13 +240,13 @@ clone_open(const struct mu_classic_writer *writer,
                      child_id(writer->classic, clone),
                      mu_classic_words_flags(writer->arena, flags, 4)),
         "clone",
-        MU_CLASSIC_PAIRS("id", clone->id, "multi_state",
-                         mu_classic_truth(clone->is_promotable), "unique",
-                         mu_classic_truth(clone->is_unique), "managed",
-                         mu_classic_truth(is_managed(clone)), "disabled",
-                         mu_classic_truth(is_disabled(clone)), "failed",
-                         "false", "failure_ignored", "false", "target_role",
-                         target_holder(clone)->wanted));
+        MU_XML_PAIRS("id", clone->id, "multi_state",
+                     mu_classic_truth(clone->is_promotable), "unique",
+                     mu_classic_truth(clone->is_unique), "managed",
+                     mu_classic_truth(is_managed(clone)), "disabled",
+                     mu_classic_truth(is_disabled(clone)), "failed", "false",
+                     "failure_ignored", "false", "target_role",
+                     target_holder(clone)->wanted));
 }
 
 static void
@@ -341,8 +342,7 @@ replica_write(const struct mu_classic_writer *writer,
     inner.view.has_implicit = true;
     mu_classic_page_open(
         writer->page, NULL, "replica",
-        MU_CLASSIC_PAIRS("id",
-                         mu_classic_number(writer->arena, replica->number)));
+        MU_XML_PAIRS("id", mu_classic_number(writer->arena, replica->number)));
     for (size_t i = 0; i < count; i++) {
         mu_classic_primitive_write(&inner, parts[i]);
     }
@@ -366,10 +366,9 @@ bundle_write(const struct mu_classic_writer *writer,
                      is_unique ? " (unique)" : "",
                      is_managed(item) ? "" : " (unmanaged)"),
         "bundle",
-        MU_CLASSIC_PAIRS("id", item->id, "type", bundle->runtime, "image",
-                         image, "unique", mu_classic_truth(is_unique),
-                         "managed", mu_classic_truth(is_managed(item)),
-                         "failed", "false"));
+        MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image,
+                     "unique", mu_classic_truth(is_unique), "managed",
+                     mu_classic_truth(is_managed(item)), "failed", "false"));
     for (size_t i = 0; i < classic->replicas.count; i++) {
         const struct mu_classic_replica *replica = &classic->replicas.items[i];
 

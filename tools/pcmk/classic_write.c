@@ -8,6 +8,7 @@
 
 #include "model/names.h"
 #include "tools/common/cli/field.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 #include "tools/pcmk/hash_order.h"
 
@@ -49,7 +50,7 @@ dc_write(const struct mu_classic_writer *writer)
 
     if (snapshot->coordinator == MU_CONFIG_NONE) {
         mu_classic_page_add(writer->page, "Current DC: NONE", "current_dc",
-                            MU_CLASSIC_PAIRS("present", "false"));
+                            MU_XML_PAIRS("present", "false"));
         return;
     }
     node = &snapshot->status->nodes[snapshot->coordinator];
@@ -64,11 +65,10 @@ dc_write(const struct mu_classic_writer *writer)
                      is_mixed_version(classic) ? "MIXED-VERSION " : "",
                      snapshot->is_quorate ? "with" : "WITHOUT"),
         "current_dc",
-        MU_CLASSIC_PAIRS("present", "true", "version", or_empty(version),
-                         "name", node->name, "id", or_empty(node->id),
-                         "with_quorum", mu_classic_truth(snapshot->is_quorate),
-                         "mixed_version",
-                         mu_classic_truth(is_mixed_version(classic))));
+        MU_XML_PAIRS("present", "true", "version", or_empty(version), "name",
+                     node->name, "id", or_empty(node->id), "with_quorum",
+                     mu_classic_truth(snapshot->is_quorate), "mixed_version",
+                     mu_classic_truth(is_mixed_version(classic))));
 }
 
 static void
@@ -83,7 +83,7 @@ times_write(const struct mu_classic_writer *writer)
 
     mu_classic_page_add(writer->page,
                         mu_text_make(writer->arena, "Last updated: %s", now),
-                        "last_update", MU_CLASSIC_PAIRS("time", now));
+                        "last_update", MU_XML_PAIRS("time", now));
     mu_classic_page_add(
         writer->page,
         mu_text_make(writer->arena, "Last change:  %s%s%s%s%s%s%s", changed,
@@ -91,9 +91,9 @@ times_write(const struct mu_classic_writer *writer)
                      origin->client ? " via " : "", or_empty(origin->client),
                      origin->node ? " on " : "", or_empty(origin->node)),
         "last_change",
-        MU_CLASSIC_PAIRS("time", changed, "user", or_empty(origin->user),
-                         "client", or_empty(origin->client), "origin",
-                         or_empty(origin->node)));
+        MU_XML_PAIRS("time", changed, "user", or_empty(origin->user), "client",
+                     or_empty(origin->client), "origin",
+                     or_empty(origin->node)));
 }
 
 static void
@@ -119,7 +119,7 @@ counts_write(const struct mu_classic_writer *writer)
         mu_text_make(arena, "%u node%s configured", nodes,
                      nodes == 1 ? "" : "s"),
         "nodes_configured",
-        MU_CLASSIC_PAIRS("number", mu_classic_number(arena, nodes)));
+        MU_XML_PAIRS("number", mu_classic_number(arena, nodes)));
     mu_classic_page_add(
         writer->page,
         mu_text_make(arena, "%" PRIu32 " resource instance%s configured%s",
@@ -127,9 +127,9 @@ counts_write(const struct mu_classic_writer *writer)
                      classic->instances_count == 1 ? "" : "s",
                      mu_classic_words_flags(arena, flags, 2)),
         "resources_configured",
-        MU_CLASSIC_PAIRS("number",
-                         mu_classic_number(arena, classic->instances_count),
-                         "disabled", disabled, "blocked", blocked));
+        MU_XML_PAIRS("number",
+                     mu_classic_number(arena, classic->instances_count),
+                     "disabled", disabled, "blocked", blocked));
 }
 
 static void
@@ -159,7 +159,7 @@ options_write(const struct mu_classic_writer *writer)
         mu_text_make(writer->arena, "No quorum policy: %s",
                      policies[options->quorum_policy]),
         "cluster_options",
-        MU_CLASSIC_PAIRS(
+        MU_XML_PAIRS(
             "stonith-enabled", mu_classic_truth(options->fencing_enabled),
             "symmetric-cluster", mu_classic_truth(options->symmetric_cluster),
             "no-quorum-policy",
@@ -207,7 +207,7 @@ summary_write(const struct mu_classic_writer *writer)
     if (has(writer, MU_CLASSIC_STACK)) {
         mu_classic_page_add(writer->page,
                             mu_text_make(writer->arena, "Stack: %s", stack),
-                            "stack", MU_CLASSIC_PAIRS("type", stack));
+                            "stack", MU_XML_PAIRS("type", stack));
     }
     if (has(writer, MU_CLASSIC_DC)) {
         dc_write(writer);
@@ -253,7 +253,7 @@ fence_write(const struct mu_classic_writer *writer, const json_t *fence,
                      by, is_latest ? " last" : "", state, end ? " at " : "",
                      or_empty(end)),
         "fence_event",
-        MU_CLASSIC_PAIRS(
+        MU_XML_PAIRS(
             "target", target, "action", action, "client", "musterd", "origin",
             by, "status", strcmp(state, "successful") == 0 ? "success" : state,
             "exit-reason",
@@ -285,7 +285,7 @@ fencing_write(const struct mu_classic_writer *writer)
 {
     if (writer->is_xml) {
         mu_classic_page_open(writer->page, NULL, "fence_history",
-                             MU_CLASSIC_PAIRS("status", "0"));
+                             MU_XML_PAIRS("status", "0"));
         mu_classic_page_show(writer->page);
         fences_write(writer, NULL);
         return;
@@ -323,9 +323,9 @@ ticket_write(const struct mu_classic_writer *writer,
             last ? mu_text_make(writer->arena, " last-granted=\"%s\"", last)
                  : ""),
         "ticket",
-        MU_CLASSIC_PAIRS("id", ticket->id, "status", state, "standby",
-                         mu_classic_truth(ticket->is_standby), "last-granted",
-                         last));
+        MU_XML_PAIRS("id", ticket->id, "status", state, "standby",
+                     mu_classic_truth(ticket->is_standby), "last-granted",
+                     last));
 }
 
 /* A ticket that only a constraint names counts as revoked. */
@@ -388,12 +388,12 @@ bans_write(const struct mu_classic_writer *writer)
                          ban->is_promoted_only ? "in Promoted role " : "",
                          mu_classic_nodes_label(writer, ban->node)),
             "ban",
-            MU_CLASSIC_PAIRS(
-                "id", ban->id, "resource", resource, "node",
-                mu_classic_node_name(writer->classic, ban->node), "weight",
-                mu_classic_number(writer->arena, ban->score), "promoted-only",
-                mu_classic_truth(ban->is_promoted_only), "master_only",
-                mu_classic_truth(ban->is_promoted_only)));
+            MU_XML_PAIRS("id", ban->id, "resource", resource, "node",
+                         mu_classic_node_name(writer->classic, ban->node),
+                         "weight", mu_classic_number(writer->arena, ban->score),
+                         "promoted-only",
+                         mu_classic_truth(ban->is_promoted_only), "master_only",
+                         mu_classic_truth(ban->is_promoted_only)));
     }
     (void)mu_classic_page_close(writer->page);
 }
@@ -471,25 +471,25 @@ mu_classic_xml_write(const struct mu_classic *classic,
     shown.has_timing = true;
     if (view->is_legacy_xml) {
         mu_classic_page_open(&page, NULL, "crm_mon",
-                             MU_CLASSIC_PAIRS("version", "2.1.5"));
+                             MU_XML_PAIRS("version", "2.1.5"));
     } else {
         mu_classic_page_open(
             &page, NULL, "pacemaker-result",
-            MU_CLASSIC_PAIRS("api-version", "2.25", "request",
-                             view->request ? view->request : "crm_mon"));
+            MU_XML_PAIRS("api-version", "2.25", "request",
+                         view->request ? view->request : "crm_mon"));
     }
     mu_classic_page_show(&page);
     if (classic->origin.is_live) {
         mu_classic_page_add(
             &page, NULL, "pacemakerd",
-            MU_CLASSIC_PAIRS(
+            MU_XML_PAIRS(
                 "sys_from", "pacemakerd", "state", "running", "last_updated",
                 mu_classic_words_utc(classic->arena, classic->origin.now_ms)));
     }
     monitor_write(classic, &shown, &page);
     if (!view->is_legacy_xml) {
         mu_classic_page_add(&page, NULL, "status",
-                            MU_CLASSIC_PAIRS("code", "0", "message", "OK"));
+                            MU_XML_PAIRS("code", "0", "message", "OK"));
     }
     (void)mu_classic_page_close(&page);
 }

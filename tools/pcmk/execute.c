@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "model/params.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/inject.h"
 
 enum progress { WAITING, DONE, FAILED };
@@ -106,14 +107,13 @@ operation_run(struct execution *execution, const struct mu_action *action)
     const struct mu_pcmk_operation *failure =
         failure_find(execution, &operation);
 
-    mu_classic_page_add(
-        page,
-        mu_text_make(execution->arena, "Resource action: %-15s %s%s%s on %s",
-                     name, operation.task, interval ? "=" : "",
-                     interval ? interval : "", operation.node),
-        "rsc_action",
-        MU_CLASSIC_PAIRS("resource", name, "op", operation.task, "node",
-                         operation.node, "interval", interval));
+    mu_classic_page_add(page,
+                        mu_text_make(execution->arena, "Resource action: %-15s %s%s%s on %s", name,
+                                     operation.task, interval ? "=" : "", interval ? interval : "",
+                                     operation.node),
+                        "rsc_action",
+                        MU_XML_PAIRS("resource", name, "op", operation.task, "node", operation.node,
+                                     "interval", interval));
     if (action->task == MU_TASK_DELETE) {
         return DONE;
     }
@@ -144,9 +144,8 @@ action_run(struct execution *execution, const struct mu_action *action)
     case MU_ACTION_RESOURCE:
         return operation_run(execution, action);
     case MU_ACTION_FENCE:
-        mu_classic_page_add(
-            page, mu_text_make(arena, "Fencing %s (%s)", node, task),
-            "fencing_action", MU_CLASSIC_PAIRS("target", node, "op", task));
+        mu_classic_page_add(page, mu_text_make(arena, "Fencing %s (%s)", node, task),
+                            "fencing_action", MU_XML_PAIRS("target", node, "op", task));
         if (action->task != MU_TASK_FENCE_ON) {
             (void)mu_pcmk_inject_node(execution->simulation, node,
                                       MU_PCMK_NODE_FENCED);
@@ -154,14 +153,12 @@ action_run(struct execution *execution, const struct mu_action *action)
         break;
     case MU_ACTION_NODE:
         task = action->task == MU_TASK_SHUTDOWN ? "do_shutdown" : task;
-        mu_classic_page_add(
-            page,
-            mu_text_make(arena, "Cluster action:  %s%s%s on %s", task,
-                         action->op.resource ? " for " : "",
-                         action->op.resource ? action->op.resource : "", node),
-            "cluster_action",
-            MU_CLASSIC_PAIRS("task", task, "node", node, "id",
-                             action->op.resource));
+        mu_classic_page_add(page,
+                            mu_text_make(arena, "Cluster action:  %s%s%s on %s", task,
+                                         action->op.resource ? " for " : "",
+                                         action->op.resource ? action->op.resource : "", node),
+                            "cluster_action",
+                            MU_XML_PAIRS("task", task, "node", node, "id", action->op.resource));
         break;
     case MU_ACTION_PSEUDO:
         task = action->instance && action->primitive != MU_PLAN_NONE &&
@@ -171,9 +168,8 @@ action_run(struct execution *execution, const struct mu_action *action)
                                   task)
                : action->name ? action->name
                               : task;
-        mu_classic_page_add(page,
-                            mu_text_make(arena, "Pseudo action:   %s", task),
-                            "pseudo_action", MU_CLASSIC_PAIRS("task", task));
+        mu_classic_page_add(page, mu_text_make(arena, "Pseudo action:   %s", task), "pseudo_action",
+                            MU_XML_PAIRS("task", task));
         break;
     }
     return DONE;

@@ -5,13 +5,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "tools/common/config/xml.h"
+#include "tools/pcmk/classic_writer.h"
 #include "tools/pcmk/simulate.h"
-
-static const char *
-number_text(struct mu_arena *arena, int64_t number)
-{
-    return mu_text_make(arena, "%" PRId64, number);
-}
 
 /* The name of an action: RESOURCE_TASK_INTERVAL, or that of a point of order.
  */
@@ -48,7 +44,7 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
                 : action->op.resource && !is_fencing(action) ? "rsc_op"
                                                           : "crm_event");
 
-    mu_doc_set(one, "id", number_text(arena, index + 1));
+    mu_doc_set(one, "id", mu_classic_number(arena, index + 1));
     mu_doc_set(one, "operation",
                is_fencing(action) ? "stonith"
                : action->op.name  ? action->op.name
@@ -64,26 +60,6 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
     return one;
 }
 
-static void
-agent_add(struct mu_doc_element *parent, const struct mu_action *action)
-{
-    struct mu_doc_element *one = mu_doc_add(parent, "primitive");
-
-    mu_doc_set(one, "id", action->op.resource);
-    if (action->instance) {
-        mu_doc_set(one, "long-id", action->instance);
-    }
-    if (action->agent.class_name) {
-        mu_doc_set(one, "class", action->agent.class_name);
-    }
-    if (action->agent.provider) {
-        mu_doc_set(one, "provider", action->agent.provider);
-    }
-    if (action->agent.type) {
-        mu_doc_set(one, "type", action->agent.type);
-    }
-}
-
 /* What the agent is told besides its parameters. */
 static void
 told_add(struct mu_arena *arena, struct mu_doc_element *parent,
@@ -91,8 +67,9 @@ told_add(struct mu_arena *arena, struct mu_doc_element *parent,
 {
     struct mu_doc_element *attributes = mu_doc_add(parent, "attributes");
 
-    mu_doc_set(attributes, "CRM_meta_timeout",
-               number_text(arena, action->timeout_ms - action->extension_ms));
+    mu_doc_set(
+        attributes, "CRM_meta_timeout",
+        mu_classic_number(arena, action->timeout_ms - action->extension_ms));
     for (uint32_t i = 0; i < action->meta_count; i++) {
         const struct mu_pair *pair = &action->meta[i];
 
@@ -115,11 +92,16 @@ mu_pcmk_graph_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         struct mu_doc_element *one;
         struct mu_doc_element *inputs;
 
-        mu_doc_set(synapse, "id", number_text(arena, i));
+        mu_doc_set(synapse, "id", mu_classic_number(arena, i));
         one = action_add(arena, mu_doc_add(synapse, "action_set"), snapshot,
                          plan, i);
         if (mu_doc_is(one, "rsc_op")) {
-            agent_add(one, action);
+            mu_xml_add(one, "primitive",
+                       MU_XML_PAIRS("id", action->op.resource, "long-id",
+                                    action->instance, "class",
+                                    action->agent.class_name, "provider",
+                                    action->agent.provider, "type",
+                                    action->agent.type));
             told_add(arena, one, action);
         }
         inputs = mu_doc_add(synapse, "inputs");

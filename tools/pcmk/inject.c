@@ -8,12 +8,8 @@
 #include "model/cib_update.h"
 #include "model/config.h"
 #include "model/names.h"
-
-static const char *
-number_text(struct mu_pcmk_simulation *simulation, int64_t number)
-{
-    return mu_text_make(simulation->arena, "%" PRId64, number);
-}
+#include "tools/common/config/xml.h"
+#include "tools/pcmk/classic_writer.h"
 
 static struct mu_doc_element *
 root_of(struct mu_pcmk_simulation *simulation)
@@ -27,8 +23,7 @@ set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *element,
     const char *const *pairs)
 {
     for (; pairs[0]; pairs += 2) {
-        if (pairs[1] &&
-            !mu_text_equal_or_null(mu_doc_get(element, pairs[0]), pairs[1])) {
+        if (pairs[1] && !mu_xml_has(element, pairs[0], pairs[1])) {
             mu_doc_set(element, pairs[0], pairs[1]);
             simulation->is_touched = true;
         }
@@ -42,7 +37,7 @@ part_get(struct mu_doc_element *parent, const char *name, const char *id)
 {
     struct mu_doc_element *part = mu_doc_first_named(parent, name);
 
-    return part ? part : id ? mu_doc_ensure_child(parent, name, id) : mu_doc_add(parent, name);
+    return part ? part : mu_doc_ensure_child(parent, name, id);
 }
 
 /* Advances the version as one update of the CIB does, if anything changed. */
@@ -97,8 +92,7 @@ mu_pcmk_inject_parse(struct mu_arena *arena, const char *text,
 void
 mu_pcmk_inject_quorum(struct mu_pcmk_simulation *simulation, const char *value)
 {
-    set(simulation, root_of(simulation),
-        MU_CLASSIC_PAIRS("have-quorum", value));
+    set(simulation, root_of(simulation), MU_XML_PAIRS("have-quorum", value));
     commit(simulation, false);
 }
 
@@ -109,19 +103,15 @@ mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation,
     struct mu_doc_element *options =
         part_get(part_get(root_of(simulation), "configuration", NULL),
                  "crm_config", NULL);
-    struct mu_doc_element *pair = options;
+    struct mu_doc_element *pair =
+        mu_doc_edit(simulation->doc, mu_xml_search(options, NULL, "name", "have-watchdog"));
 
-    while (pair &&
-           !mu_text_equal_or_null(mu_doc_get(pair, "name"), "have-watchdog")) {
-        pair = mu_doc_walk(pair, options);
-    }
     if (!pair) {
         pair = mu_doc_ensure_child(
             mu_doc_ensure_child(options, "cluster_property_set", "cib-bootstrap-options"), "nvpair",
             "cib-bootstrap-options-have-watchdog");
     }
-    set(simulation, pair,
-        MU_CLASSIC_PAIRS("name", "have-watchdog", "value", value));
+    set(simulation, pair, MU_XML_PAIRS("name", "have-watchdog", "value", value));
     commit(simulation, true);
 }
 
@@ -133,7 +123,7 @@ mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ticket,
         part_get(root_of(simulation), "status", NULL), "tickets", NULL);
 
     set(simulation, mu_doc_ensure_child(tickets, "ticket_state", ticket),
-        MU_CLASSIC_PAIRS(name, value ? "true" : "false"));
+        MU_XML_PAIRS(name, value ? "true" : "false"));
     commit(simulation, false);
 }
 
@@ -184,19 +174,18 @@ state_get(struct mu_pcmk_simulation *simulation, const char *name)
     }
     if (!node && is_implied(simulation, name)) {
         state = state ? state : mu_doc_ensure_child(status, "node_state", name);
-        set(simulation, state, MU_CLASSIC_PAIRS("uname", name, "remote_node", "true"));
+        set(simulation, state, MU_XML_PAIRS("uname", name, "remote_node", "true"));
         commit(simulation, false);
         return state;
     }
     if (!node && simulation->adds_nodes) {
         node = mu_doc_add(nodes, "node");
-        set(simulation, node, MU_CLASSIC_PAIRS("id", name, "uname", name));
+        set(simulation, node, MU_XML_PAIRS("id", name, "uname", name));
         commit(simulation, true);
     }
     if (!state && node) {
         state = mu_doc_ensure_child(status, "node_state", mu_doc_get(node, "id"));
-        set(simulation, state,
-            MU_CLASSIC_PAIRS("uname", mu_doc_get(node, "uname")));
+        set(simulation, state, MU_XML_PAIRS("uname", mu_doc_get(node, "uname")));
         commit(simulation, false);
     }
     return state;
@@ -227,12 +216,10 @@ mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
         return false;
     }
     set(simulation, state,
-        MU_CLASSIC_PAIRS("in_ccm", event == MU_PCMK_NODE_UP ? "true" : "false",
-                         "crmd", is_gone ? "offline" : "online", "join", join,
-                         "expected", join, "crm-debug-origin",
-                         event == MU_PCMK_NODE_FENCED
-                             ? "simulate_fencing_action"
-                             : "crm_simulate"));
+        MU_XML_PAIRS("in_ccm", event == MU_PCMK_NODE_UP ? "true" : "false", "crmd",
+                     is_gone ? "offline" : "online", "join", join, "expected", join,
+                     "crm-debug-origin",
+                     event == MU_PCMK_NODE_FENCED ? "simulate_fencing_action" : "crm_simulate"));
     commit(simulation, false);
     if (is_gone) {
         part_remove(simulation, state, "lrm");
@@ -263,11 +250,9 @@ attribute_set(struct mu_pcmk_simulation *simulation,
 
     mu_classic_page_add(
         simulation->page,
-        mu_text_make(arena, "Injecting attribute %s=%s into /node_state '%s'",
-                     name, value, node),
+        mu_text_make(arena, "Injecting attribute %s=%s into /node_state '%s'", name, value, node),
         "inject_attr",
-        MU_CLASSIC_PAIRS("name", name, "value", value, "node_path",
-                         "/node_state", "cib_node", node));
+        MU_XML_PAIRS("name", name, "value", value, "node_path", "/node_state", "cib_node", node));
     for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
         *at = '.';
     }
@@ -292,8 +277,7 @@ next_call_id(const struct mu_doc_element *history)
 {
     int64_t last = 0;
 
-    for (const struct mu_doc_element *op = mu_doc_first(history); op;
-         op = mu_doc_next(op)) {
+    mu_xml_foreach(op, history) {
         int64_t id = mu_cib_update_counter(op, "call-id", 0);
 
         last = id > last && id < INT32_MAX ? id : last;
@@ -316,7 +300,7 @@ entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
     set(simulation,
         mu_doc_ensure_child(history, "lrm_rsc_op",
                             mu_text_make(arena, "%s_%s", operation->resource, suffix)),
-        MU_CLASSIC_PAIRS(
+        MU_XML_PAIRS(
             "operation_key",
             mu_text_make(arena, "%s_%s_%" PRId64, operation->resource, operation->task,
                          operation->interval_ms),
@@ -324,11 +308,11 @@ entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
             MU_CIB_UPDATE_FEATURE_SET, "transition-key", key, "transition-magic",
             mu_text_make(arena, "0:%" PRId32 ";%s", operation->rc, key), "exit-reason",
             operation->rc != operation->expected_rc && !is_migration ? operation->reason : "",
-            "call-id", number_text(simulation, call_id), "rc-code",
-            number_text(simulation, operation->rc), "op-status", "0", "interval",
-            number_text(simulation, operation->interval_ms), "last-rc-change",
-            number_text(simulation, simulation->now_s), "exec-time", "0", "queue-time", "0",
-            "migrate_source", is_migration ? meta_of(operation, "migrate_source") : NULL,
+            "call-id", mu_classic_number(simulation->arena, call_id), "rc-code",
+            mu_classic_number(simulation->arena, operation->rc), "op-status", "0", "interval",
+            mu_classic_number(simulation->arena, operation->interval_ms), "last-rc-change",
+            mu_classic_number(simulation->arena, simulation->now_s), "exec-time", "0", "queue-time",
+            "0", "migrate_source", is_migration ? meta_of(operation, "migrate_source") : NULL,
             "migrate_target", is_migration ? meta_of(operation, "migrate_target") : NULL,
             "op-digest", operation->digest));
 }
@@ -401,12 +385,12 @@ mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
     if (is_counted && is_failure) {
         attribute_set(simulation, state, operation, "fail-count", "value++");
         attribute_set(simulation, state, operation, "last-failure",
-                      number_text(simulation, simulation->now_s));
+                      mu_classic_number(simulation->arena, simulation->now_s));
     }
     history = history_get(state, operation);
     set(simulation, history,
-        MU_CLASSIC_PAIRS("class", operation->class_name, "provider",
-                         operation->provider, "type", operation->type));
+        MU_XML_PAIRS("class", operation->class_name, "provider", operation->provider, "type",
+                     operation->type));
     entries_set(simulation, history, *operation);
     commit(simulation, false);
     return true;

@@ -9,6 +9,7 @@
 #include "model/names.h"
 #include "model/peer_words.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -187,8 +188,7 @@ mu_pcmk_operations_run(struct mu_pcmk_look *look)
     struct mu_pcmk_list list = {.title = "Resource Operations"};
     const char *node = NULL;
 
-    for (const struct mu_doc_element *one = status; one;
-         one = mu_doc_walk(one, status)) {
+    mu_xml_walk(one, status) {
         if (mu_doc_is(one, "node_state")) {
             node = mu_doc_get(one, "uname");
             node = is_wanted(look, node) ? node : NULL;

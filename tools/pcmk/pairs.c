@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "doc/doc_child.h"
 #include "model/option.h"
+#include "tools/common/config/xml.h"
 
 static const struct {
     const char *name;
@@ -55,35 +56,28 @@ mu_pcmk_pairs_section_name(enum mu_pcmk_section section)
     return sections[section].name;
 }
 
-static bool
-has(const struct mu_doc_element *element, const char *name, const char *value)
-{
-    return mu_text_equal_or_null(mu_doc_get(element, name), value);
-}
-
 const char *
 mu_pcmk_pairs_node_name(const struct mu_doc_element *element,
                         const char **ret_type)
 {
     *ret_type = NULL;
     if (mu_doc_is(element, "node")) {
-        if (!has(element, "type", "remote") && !has(element, "type", "ping")) {
+        if (!mu_xml_has(element, "type", "remote") && !mu_xml_has(element, "type", "ping")) {
             *ret_type = "cluster";
         }
         return mu_doc_get(element, "uname");
     }
-    if (mu_doc_is(element, "nvpair") && has(element, "name", "remote-node") &&
+    if (mu_doc_is(element, "nvpair") && mu_xml_has(element, "name", "remote-node") &&
         mu_doc_is(mu_doc_parent(element), "meta_attributes")) {
         *ret_type = "guest";
         return mu_doc_get(element, "value");
     }
-    if (mu_doc_is(element, "primitive") && has(element, "type", "remote") &&
-        has(element, "provider", "pacemaker")) {
+    if (mu_doc_is(element, "primitive") && mu_xml_has(element, "type", "remote") &&
+        mu_xml_has(element, "provider", "pacemaker")) {
         *ret_type = "remote";
         return mu_doc_get(element, "id");
     }
-    return mu_doc_is(element, "node_state") &&
-                   has(element, "remote_node", "true")
+    return mu_doc_is(element, "node_state") && mu_xml_has(element, "remote_node", "true")
                ? mu_doc_get(element, "id")
                : NULL;
 }
@@ -92,13 +86,11 @@ bool
 mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
                           const char *name)
 {
-    const struct mu_doc_element *top = mu_doc_root(doc);
     const struct mu_doc_element *found = NULL;
     const char *type;
 
     /* Of names that differ only in case, the exact one wins. */
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
+    mu_xml_walk(one, mu_doc_root(doc)) {
         const char *own = mu_pcmk_pairs_node_name(one, &type);
 
         if (own && strcmp(own, name) == 0) {
@@ -112,8 +104,7 @@ mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
     if (!found) {
         return false;
     }
-    pairs->is_remote =
-        !mu_doc_is(found, "node") || has(found, "type", "remote");
+    pairs->is_remote = !mu_doc_is(found, "node") || mu_xml_has(found, "type", "remote");
     pairs->node_id = pairs->is_remote ? mu_pcmk_pairs_node_name(found, &type)
                                       : mu_doc_get(found, "id");
     return pairs->node_id != NULL;
@@ -135,8 +126,7 @@ section_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 {
     const struct mu_doc_element *parent = section_parent(pairs, doc);
 
-    return parent ? mu_doc_first_named(parent, sections[pairs->section].name)
-                  : NULL;
+    return mu_doc_first_named(parent, sections[pairs->section].name);
 }
 
 static bool
@@ -174,11 +164,9 @@ is_selected(const struct mu_pcmk_pairs *pairs,
 {
     const char *name = mu_doc_get(pair, "name");
 
-    return mu_doc_is(pair, "nvpair") &&
-           (!pairs->id || has(pair, "id", pairs->id)) &&
+    return mu_doc_is(pair, "nvpair") && (!pairs->id || mu_xml_has(pair, "id", pairs->id)) &&
            (!pairs->name ||
-            (name && mu_option_is_same(sections[pairs->section].scope, name,
-                                       pairs->name)));
+            (name && mu_option_is_same(sections[pairs->section].scope, name, pairs->name)));
 }
 
 const struct mu_doc_element *
@@ -192,9 +180,8 @@ mu_pcmk_pairs_next(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
         const struct mu_doc_element *set = mu_doc_parent(pair);
 
         if (is_selected(pairs, pair) &&
-            (pairs->section == MU_PCMK_SECTION_STATUS ||
-             mu_doc_is(set, set_name(pairs))) &&
-            (!pairs->set || has(set, "id", pairs->set))) {
+            (pairs->section == MU_PCMK_SECTION_STATUS || mu_doc_is(set, set_name(pairs))) &&
+            (!pairs->set || mu_xml_has(set, "id", pairs->set))) {
             return pair;
         }
     }
@@ -240,10 +227,9 @@ holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
     }
     owner = mu_doc_ensure_child(parent, sections[pairs->section].name, NULL);
     if (is_of_node(pairs)) {
-        owner = mu_doc_add(owner, "node");
-        mu_doc_set(owner, "type", "remote");
-        mu_doc_set(owner, "id", pairs->node_id);
-        mu_doc_set(owner, "uname", pairs->node_id);
+        owner = mu_xml_add(
+            owner, "node",
+            MU_XML_PAIRS("type", "remote", "id", pairs->node_id, "uname", pairs->node_id));
     }
     return owner;
 }

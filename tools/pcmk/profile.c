@@ -67,8 +67,7 @@ mu_pcmk_profile_run(struct mu_tool *tool, const char *folder, int64_t repeats)
         char *text;
 
         if (mu_tool_read_file(tool, path, &text, &size) == 0) {
-            seconds = measure(
-                (struct mu_span){(const unsigned char *)text, size}, repeats);
+            seconds = measure(mu_tool_span(text, size), repeats);
         }
         if (seconds < 0) {
             mu_output_format("  * Testing %s ... is no CIB\n", path);

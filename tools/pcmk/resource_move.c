@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "model/cib_request.h"
 #include "tools/common/cli/timespec.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/resource_change.h"
 #include "tools/pcmk/result.h"
@@ -28,10 +30,8 @@ static struct mu_doc_element *
 constraints_of(struct mu_pcmk_change *change)
 {
     struct mu_doc *doc = change->edit->doc;
-    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
-    struct mu_doc_element *top = mu_doc_first_named(root, "configuration");
     struct mu_doc_element *section =
-        mu_doc_first_named(top ? top : root, "constraints");
+        mu_doc_edit(doc, mu_cib_request_section(doc, "constraints"));
 
     /* A user may be denied the section; the commit then refuses the change. */
     return section ? section : mu_doc_make(doc, "constraints");
@@ -52,18 +52,6 @@ location_find(struct mu_pcmk_change *change, const char *resource,
                              id_make(change->look->arena, resource, banned));
 }
 
-static struct mu_doc_element *
-element_add(struct mu_doc_element *parent, const char *tag,
-            const char *const *pairs)
-{
-    struct mu_doc_element *element = mu_doc_add(parent, tag);
-
-    for (; *pairs; pairs += 2) {
-        mu_doc_set(element, pairs[0], pairs[1]);
-    }
-    return element;
-}
-
 static void
 rule_add(struct mu_arena *arena, struct mu_doc_element *location,
          const struct placement *placement, bool is_ban)
@@ -79,18 +67,18 @@ rule_add(struct mu_arena *arena, struct mu_doc_element *location,
                         : mu_text_make(arena, "cli-prefer-%s-%s", parts[i][1],
                                        placement->resource);
     }
-    rule = element_add(location, "rule",
-                       (const char *[]){"id", ids[0], "score",
-                                        is_ban ? "-INFINITY" : "INFINITY",
-                                        "boolean-op", "and", NULL});
-    (void)element_add(
-        rule, "expression",
-        (const char *[]){"id", ids[1], "attribute", "#uname", "operation", "eq",
-                         "value", is_ban ? placement->ban : placement->prefer,
-                         "type", "string", NULL});
-    (void)element_add(rule, "date_expression",
-                      (const char *[]){"id", ids[2], "operation", "lt", "end",
-                                       placement->until, NULL});
+    rule = mu_xml_add(location, "rule",
+                      (const char *[]){"id", ids[0], "score",
+                                       is_ban ? "-INFINITY" : "INFINITY",
+                                       "boolean-op", "and", NULL});
+    mu_xml_add(rule, "expression",
+               (const char *[]){"id", ids[1], "attribute", "#uname",
+                                "operation", "eq", "value",
+                                is_ban ? placement->ban : placement->prefer,
+                                "type", "string", NULL});
+    mu_xml_add(rule, "date_expression",
+               (const char *[]){"id", ids[2], "operation", "lt", "end",
+                                placement->until, NULL});
 }
 
 /* Creates a constraint, in the place of one with its ID. */
@@ -103,11 +91,11 @@ location_put(struct mu_pcmk_change *change, const struct placement *placement,
     struct mu_doc_element *old =
         location_find(change, placement->resource, banned);
     struct mu_doc_element *location =
-        element_add(constraints_of(change), "rsc_location",
-                    (const char *[]){
-                        "id", id_make(arena, placement->resource, banned),
-                        "rsc", placement->resource, "role",
-                        placement->is_promoted ? "Promoted" : "Started", NULL});
+        mu_xml_add(constraints_of(change), "rsc_location",
+                   (const char *[]){
+                       "id", id_make(arena, placement->resource, banned), "rsc",
+                       placement->resource, "role",
+                       placement->is_promoted ? "Promoted" : "Started", NULL});
 
     if (!mu_doc_parent(constraints_of(change))) {
         return MU_PCMK_NO_RIGHT;
@@ -129,12 +117,10 @@ location_put(struct mu_pcmk_change *change, const struct placement *placement,
 static bool
 names_node(const struct mu_doc_element *location, const char *node)
 {
-    for (const struct mu_doc_element *one = location; one;
-         one = mu_doc_walk(one, location)) {
-        const char *name =
-            mu_text_equal_or_null(mu_doc_get(one, "attribute"), "#uname")
-                ? mu_doc_get(one, "value")
-                : mu_doc_get(one, "node");
+    mu_xml_walk(one, location) {
+        const char *name = mu_xml_has(one, "attribute", "#uname")
+                               ? mu_doc_get(one, "value")
+                               : mu_doc_get(one, "node");
 
         if (name && mu_text_casecmp(name, node) == 0) {
             return true;
@@ -424,7 +410,7 @@ is_expired(const struct mu_pcmk_look *look,
         return false;
     }
     date = mu_doc_first_named(location, "rule");
-    date = date ? mu_doc_first_named(date, "date_expression") : NULL;
+    date = mu_doc_first_named(date, "date_expression");
     return date && mu_doc_get(date, "end") &&
            mu_pcmk_date_parse(look->arena, mu_doc_get(date, "end"), &end) &&
            end.at_s < mu_pcmk_date_now().at_s;
@@ -463,9 +449,7 @@ constraints_clear(struct mu_pcmk_change *change)
     MU_VEC(const char *) ids = {0};
     int code;
 
-    for (const struct mu_doc_element *one =
-             mu_doc_first(constraints_of(change));
-         one; one = mu_doc_next(one)) {
+    mu_xml_foreach(one, constraints_of(change)) {
         const char *id = mu_doc_get(one, "id");
 
         if (id && strncmp(id, "cli-", 4) == 0) {

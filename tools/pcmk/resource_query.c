@@ -6,6 +6,7 @@
 
 #include "model/names.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -153,12 +154,10 @@ has_like_op(const struct mu_doc_element *operations,
     static const char promoted[] = "Promoted Master";
     const char *role = mu_doc_get(op, "role");
 
-    for (const struct mu_doc_element *one = mu_doc_first(operations); one;
-         one = mu_doc_next(one)) {
+    mu_xml_foreach(one, operations) {
         const char *own = mu_doc_get(one, "role");
 
-        if (mu_text_equal_or_null(mu_doc_get(one, "name"),
-                                  mu_doc_get(op, "name")) &&
+        if (mu_xml_has(one, "name", mu_doc_get(op, "name")) &&
             (own && mu_names_is_among(own, promoted)) ==
                 (role && mu_names_is_among(role, promoted))) {
             return true;
@@ -178,10 +177,7 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
             : NULL;
     const struct mu_doc_element *one;
 
-    for (unsigned i = 0; i < mu_doc_attributes_count(template); i++) {
-        mu_doc_set(whole, mu_doc_attribute_name(template, i),
-                   mu_doc_attribute_value(template, i));
-    }
+    mu_xml_copy_attributes(whole, template);
     mu_doc_set(whole, "id", mu_doc_get(resource, "id"));
     for (one = mu_doc_first_node(template); one; one = mu_doc_next_node(one)) {
         if (one != inherited) {
@@ -210,15 +206,11 @@ orphan_make(struct mu_pcmk_look *look)
 {
     const struct mu_doc_element *status =
         mu_doc_first_named(mu_pcmk_look_cib(look), "status");
-    const struct mu_doc_element *history =
-        status ? mu_doc_find(status, look->item->name) : NULL;
+    const struct mu_doc_element *history = mu_doc_find(status, look->item->name);
     struct mu_doc_element *element = mu_doc_make(look->doc, "primitive");
 
     mu_doc_set(element, "id", look->item->name);
-    for (unsigned i = 0; history && i < mu_doc_attributes_count(history); i++) {
-        mu_doc_set(element, mu_doc_attribute_name(history, i),
-                   mu_doc_attribute_value(history, i));
-    }
+    mu_xml_copy_attributes(element, history);
     return element;
 }
 

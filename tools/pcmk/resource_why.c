@@ -5,6 +5,7 @@
 
 #include "model/names.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/look.h"
 #include "tools/pcmk/result.h"
 
@@ -169,10 +170,8 @@ subjects_find(struct mu_pcmk_look *look, const char *node)
         mu_vec_add(look->arena, &subjects.all)->item = tree->items.items[i];
     }
     state = node ? mu_doc_first_named(mu_pcmk_look_cib(look), "status") : NULL;
-    state =
-        state ? mu_doc_first_with(state, "node_state", "uname", node) : NULL;
-    for (const struct mu_doc_element *one = state; one;
-         one = mu_doc_walk(one, state)) {
+    state = mu_doc_first_with(state, "node_state", "uname", node);
+    mu_xml_walk(one, state) {
         if (mu_doc_is(one, "lrm_resource")) {
             running_add(look, mu_doc_get(one, "id"), &subjects);
         }

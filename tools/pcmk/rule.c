@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "tools/common/config/cib_edit.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
@@ -146,8 +147,7 @@ rule_check(struct mu_arena *arena, const struct mu_doc_element *top,
     if (!mu_doc_is(rule, "rule")) {
         return (struct verdict){MU_PCMK_NOT_THERE, "Rule not found"};
     }
-    for (const struct mu_doc_element *one = rule; one;
-         one = mu_doc_walk(one, rule)) {
+    mu_xml_walk(one, rule) {
         if (mu_doc_is(one, "date_expression") && date) {
             return (struct verdict){UNIMPLEMENTED,
                                     "Rule has more than one date expression"};
@@ -196,10 +196,8 @@ input_open(struct mu_tool *tool, const char *xml, struct mu_cib_edit *ret_edit)
     if (is_stdin && mu_tool_read_text(tool, "-", &piped, &size)) {
         return MU_PCMK_NOT_XML;
     }
-    if (!mu_doc_parse(
-            (struct mu_span){(const unsigned char *)(piped ? piped : xml),
-                             size},
-            &ret_edit->doc, &err)) {
+    if (!mu_doc_parse(mu_tool_span((piped ? piped : xml), size), &ret_edit->doc,
+                      &err)) {
         return MU_PCMK_OK;
     }
     return is_stdin

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/value.h"
 #include "base/vec.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/simulate.h"
 
@@ -42,22 +43,19 @@ score_write(const struct scores *scores, const struct mu_plan_score *one)
                                : "pcmk__primitive_assign";
 
     if (one->kind == MU_SCORE_PROMOTION) {
-        mu_classic_page_add(
-            scores->page,
-            mu_text_make(scores->arena, "%s promotion score on %s: %s",
-                         one->instance, node ? node : "none", score),
-            "promotion_score",
-            MU_CLASSIC_PAIRS("id", one->instance, "score", score, "node",
-                             node));
+        mu_classic_page_add(scores->page,
+                            mu_text_make(scores->arena, "%s promotion score on %s: %s",
+                                         one->instance, node ? node : "none", score),
+                            "promotion_score",
+                            MU_XML_PAIRS("id", one->instance, "score", score, "node", node));
         return;
     }
-    mu_classic_page_add(scores->page,
-                        mu_text_make(scores->arena,
-                                     "%s: %s allocation score on %s: %s",
-                                     function, one->instance, node, score),
-                        "node_weight",
-                        MU_CLASSIC_PAIRS("function", function, "node", node,
-                                         "score", score, "id", one->instance));
+    mu_classic_page_add(
+        scores->page,
+        mu_text_make(scores->arena, "%s: %s allocation score on %s: %s", function, one->instance,
+                     node, score),
+        "node_weight",
+        MU_XML_PAIRS("function", function, "node", node, "score", score, "id", one->instance));
 }
 
 static const char *
@@ -129,9 +127,9 @@ assignment_write(const struct scores *scores, const struct mu_plan_score *one)
     const char *node = scores->snapshot->status->nodes[one->node].name;
     const struct amounts amounts = amounts_read(scores, needs_of(scores, one));
 
-    mu_classic_page_open(scores->page, NULL, "utilization",
-                         MU_CLASSIC_PAIRS("resource", one->instance, "node",
-                                          node, "function", function));
+    mu_classic_page_open(
+        scores->page, NULL, "utilization",
+        MU_XML_PAIRS("resource", one->instance, "node", node, "function", function));
     amounts_write(scores,
                   mu_text_make(scores->arena, "%s: %s utilization on %s:",
                                function, one->instance, node),
@@ -203,9 +201,8 @@ capacities_write(const struct scores *scores, bool is_remaining)
         if (is_remaining) {
             lacking_add(scores, i, &amounts);
         }
-        mu_classic_page_open(
-            scores->page, NULL, "capacity",
-            MU_CLASSIC_PAIRS("node", node->name, "comment", comment));
+        mu_classic_page_open(scores->page, NULL, "capacity",
+                             MU_XML_PAIRS("node", node->name, "comment", comment));
         amounts_write(scores,
                       mu_text_make(scores->arena, "%s: %s capacity:", comment,
                                    node->name),

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -168,10 +169,7 @@ live_parts_take(struct mu_doc *copy, const struct mu_doc *live)
     struct mu_doc_element *root = mu_doc_make_copy(copy, mu_doc_root(live));
 
     if (configuration && mu_doc_first(root)) {
-        struct mu_doc_element *old = mu_doc_first(root);
-
-        mu_doc_insert_before(old, mu_doc_make_copy(copy, configuration));
-        mu_doc_remove(old);
+        mu_xml_replace(copy, mu_doc_first(root), configuration);
         mu_doc_set_root(copy, root);
     }
 }

@@ -10,6 +10,7 @@
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -120,8 +121,7 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc,
         page.form = isatty(STDOUT_FILENO) ? 'c' : 't';
     }
     page.access = mu_cib_access_make(&tool->arena, doc, &account);
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    mu_xml_walk(one, root) {
         page.is_used[mu_cib_access_get(page.access, one)] = true;
     }
     mu_output_format("<!-- ACLs as evaluated for user %s -->\n", user);

@@ -6,6 +6,7 @@
 #include "doc/doc_patch.h"
 #include "model/cib_update.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 
@@ -49,8 +50,7 @@ attributes_print(struct mu_arena *arena, const char *path,
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, arena);
-    for (const struct mu_doc_element *one = mu_doc_first(list); one;
-         one = mu_doc_next(one)) {
+    mu_xml_foreach(one, list) {
         const char *value = mu_doc_get(one, "value");
 
         if ((value != NULL) == is_set) {
@@ -103,8 +103,7 @@ mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,
     } else if (strcmp(version, "0.0.0") != 0) {
         mu_output_format("  : Local-only Change: %s\n", version);
     }
-    for (const struct mu_doc_element *change = mu_doc_first(mu_doc_root(patch));
-         change; change = mu_doc_next(change)) {
+    mu_xml_foreach(change, mu_doc_root(patch)) {
         change_print(&tool->arena, change);
     }
     mu_doc_free(patch);

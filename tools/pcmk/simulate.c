@@ -18,6 +18,7 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_file.h"
 #include "tools/common/config/read_cib.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/status/classic_run.h"
 #include "tools/pcmk/date.h"
 #include "tools/pcmk/inject.h"
@@ -134,7 +135,7 @@ xml_of(struct run *run)
 
     mu_text_buffer_init(&text, &run->tool->arena);
     mu_doc_write_line(mu_doc_root(run->simulation.doc), &text);
-    return (struct mu_span){(const unsigned char *)text.data, text.length};
+    return mu_tool_span(text.data, text.length);
 }
 
 /* Says at which time the simulation runs, unless that is now. */
@@ -272,7 +273,7 @@ operation_inject(struct run *run, const struct mu_config *config,
     mu_classic_page_add(
         run->simulation.page,
         mu_text_make(arena, "Injecting %s into the configuration", spec),
-        "inject_spec", MU_CLASSIC_PAIRS("spec", spec));
+        "inject_spec", MU_XML_PAIRS("spec", spec));
     index = mu_config_find_resource(
         config, mu_arena_strndup(arena, operation.resource,
                                  strcspn(operation.resource, ":")));
@@ -300,9 +301,9 @@ event_inject(struct run *run, const struct event *event, const char *name)
                         mu_text_make(&run->tool->arena, "%s%s%s", event->before,
                                      name, event->after),
                         event->attribute ? "modify_ticket" : "modify_node",
-                        MU_CLASSIC_PAIRS("action", event->action,
-                                         event->attribute ? "ticket" : "node",
-                                         name));
+                        MU_XML_PAIRS("action", event->action,
+                                     event->attribute ? "ticket" : "node",
+                                     name));
     if (event->attribute) {
         mu_pcmk_inject_ticket(&run->simulation, name, event->attribute,
                               event->value);
@@ -322,7 +323,7 @@ settings_inject(struct run *run)
     const char *watchdog = value_of(run, 'w');
 
     part_open(run, "Performing Requested Modifications", "modifications",
-              MU_CLASSIC_PAIRS("quorum", quorum, "watchdog", watchdog));
+              MU_XML_PAIRS("quorum", quorum, "watchdog", watchdog));
     if (quorum) {
         mu_classic_page_add(
             simulation->page,
@@ -565,8 +566,7 @@ input_read(struct run *run)
         return cluster_read(run);
     }
     run->source = path;
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, size},
-                     &run->simulation.doc, &err)) {
+    if (mu_doc_parse(mu_tool_span(text, size), &run->simulation.doc, &err)) {
         return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID,
                                     "cannot read \"%s\": %s", path, err.text);
     }

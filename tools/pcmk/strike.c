@@ -8,23 +8,15 @@
 #include <string.h>
 
 #include "tools/common/client/request.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/pcmk.h"
-
-static const struct mu_doc_element *
-around_find(const struct mu_doc_element *one, const char *name)
-{
-    while (one && !mu_doc_is(one, name)) {
-        one = mu_doc_parent(one);
-    }
-    return one;
-}
 
 static int
 one_strike(struct mu_tool *tool, const struct mu_doc_element *one)
 {
-    const struct mu_doc_element *state = around_find(one, "node_state");
-    const struct mu_doc_element *history = around_find(one, "lrm_resource");
-    const char *node = state ? mu_doc_get(state, "uname") : NULL;
+    const struct mu_doc_element *state = mu_xml_find_ancestor(one, "node_state");
+    const struct mu_doc_element *history = mu_xml_find_ancestor(one, "lrm_resource");
+    const char *node = mu_doc_get(state, "uname");
 
     if (mu_doc_is(one, "ticket_state")) {
         return mu_request_send(tool, "ticket",

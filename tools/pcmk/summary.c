@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "model/names.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/simulate.h"
 
 enum { WIDTH_MIN = 5 };
@@ -186,10 +187,9 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
                      ? action->cause
                      : fence_reason(summary.arena, &plan->nodes_before[action->node]);
         reason = reason ? reason : "node is unclean";
-        mu_classic_page_add(
-            page, mu_text_make(summary.arena, "%s %s '%s'", task, node, reason),
-            "node_action",
-            MU_CLASSIC_PAIRS("task", task, "node", node, "reason", reason));
+        mu_classic_page_add(page, mu_text_make(summary.arena, "%s %s '%s'", task, node, reason),
+                            "node_action",
+                            MU_XML_PAIRS("task", task, "node", node, "reason", reason));
     }
     for (uint32_t i = 0; i < plan->changes_count; i++) {
         int name = (int)strlen(plan->changes[i].instance);

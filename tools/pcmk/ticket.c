@@ -6,9 +6,11 @@
 
 #include "base/text.h"
 #include "base/value.h"
+#include "doc/doc_child.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/request.h"
 #include "tools/common/config/cib_file.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/resource.h"
@@ -87,33 +89,17 @@ option_take(struct call *call, int option)
 }
 
 static struct mu_doc_element *
-child_find(struct mu_doc_element *parent, const char *name, bool creates)
-{
-    struct mu_doc_element *child =
-        parent ? mu_doc_first_named(parent, name) : NULL;
-
-    return !child && creates ? mu_doc_add(parent, name) : child;
-}
-
-static struct mu_doc_element *
-section_find(struct call *call, const char *outer, const char *name,
-             bool creates)
+section_find(struct call *call, const char *outer, const char *name)
 {
     struct mu_doc *doc = call->edit.doc;
 
-    return child_find(
-        child_find(mu_doc_edit(doc, mu_doc_root(doc)), outer, creates), name,
-        creates);
+    return mu_doc_edit(doc, mu_doc_first_named(mu_doc_first_named(mu_doc_root(doc), outer), name));
 }
 
 static struct mu_doc_element *
 state_find(struct call *call, const char *id)
 {
-    struct mu_doc_element *tickets =
-        section_find(call, "status", "tickets", false);
-
-    return tickets ? mu_doc_first_with(tickets, "ticket_state", "id", id)
-                   : NULL;
+    return mu_doc_first_with(section_find(call, "status", "tickets"), "ticket_state", "id", id);
 }
 
 /* Returns the tickets that have a state or that a constraint names, as names.
@@ -121,15 +107,12 @@ state_find(struct call *call, const char *id)
 static struct mu_pcmk_pairs
 tickets_list(struct call *call)
 {
-    const struct mu_doc_element *sections[] = {
-        section_find(call, "status", "tickets", false),
-        section_find(call, "configuration", "constraints", false)};
+    const struct mu_doc_element *sections[] = {section_find(call, "status", "tickets"),
+                                               section_find(call, "configuration", "constraints")};
     struct mu_pcmk_pairs tickets = {0};
 
     for (size_t i = 0; i < 2; i++) {
-        for (const struct mu_doc_element *one =
-                 sections[i] ? mu_doc_first(sections[i]) : NULL;
-             one; one = mu_doc_next(one)) {
+        mu_xml_foreach(one, sections[i]) {
             const char *id = mu_doc_get(one, i == 0 ? "id" : "ticket");
 
             if (id && *id) {
@@ -231,16 +214,12 @@ tickets_show(struct call *call)
 static const struct mu_doc_element *
 constraints_find(struct call *call)
 {
-    const struct mu_doc_element *section =
-        section_find(call, "configuration", "constraints", false);
+    const struct mu_doc_element *section = section_find(call, "configuration", "constraints");
     struct mu_doc_element *all = mu_doc_make(call->edit.doc, "xpath-query");
     const struct mu_doc_element *first;
 
-    for (const struct mu_doc_element *one =
-             section ? mu_doc_first_named(section, "rsc_ticket") : NULL;
-         one; one = mu_doc_next_named(one, "rsc_ticket")) {
-        if (!call->ticket ||
-            mu_text_equal_or_null(mu_doc_get(one, "ticket"), call->ticket)) {
+    mu_xml_foreach_named(one, section, "rsc_ticket") {
+        if (!call->ticket || mu_xml_has(one, "ticket", call->ticket)) {
             mu_doc_append(all, mu_doc_make_copy(call->edit.doc, one));
         }
     }
@@ -251,10 +230,9 @@ constraints_find(struct call *call)
 static int
 xml_show(struct call *call)
 {
-    const struct mu_doc_element *element =
-        call->what == 'c' ? constraints_find(call)
-        : call->ticket    ? state_find(call, call->ticket)
-                          : section_find(call, "status", "tickets", false);
+    const struct mu_doc_element *element = call->what == 'c' ? constraints_find(call)
+                                           : call->ticket    ? state_find(call, call->ticket)
+                                                          : section_find(call, "status", "tickets");
     struct mu_text_buffer text;
 
     if (!element) {
@@ -379,9 +357,12 @@ state_change(struct call *call)
         return MU_PCMK_OK;
     }
     if (!state) {
-        state = mu_doc_add(section_find(call, "status", "tickets", true),
-                           "ticket_state");
-        mu_doc_set(state, "id", call->ticket);
+        struct mu_doc *doc = call->edit.doc;
+        struct mu_doc_element *status =
+            mu_doc_ensure_child(mu_doc_edit(doc, mu_doc_root(doc)), "status", NULL);
+
+        state = mu_doc_ensure_child(mu_doc_ensure_child(status, "tickets", NULL), "ticket_state",
+                                    call->ticket);
     }
     mu_text_buffer_init(&request, arena);
     for (size_t i = 0; i < call->deleted.all.count; i++) {

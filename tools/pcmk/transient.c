@@ -10,6 +10,7 @@
 #include "model/names.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/request.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
@@ -90,26 +91,18 @@ mu_pcmk_transient_cib(struct mu_arena *arena, json_t *nodes)
 
     json_array_foreach(json_object_get(nodes, "nodes"), i, one)
     {
-        const char *id = mu_field_text(one, "name");
-        struct mu_doc_element *node = mu_doc_add(list, "node");
-        struct mu_doc_element *state = mu_doc_add(status, "node_state");
+        const char *id = mu_field_text_or(one, "name", "");
+        struct mu_doc_element *state = mu_xml_add(status, "node_state", MU_XML_PAIRS("id", id));
         const char *name;
         json_t *value;
 
-        mu_doc_set(node, "id", id ? id : "");
-        mu_doc_set(node, "uname", id ? id : "");
-        mu_doc_set(state, "id", id ? id : "");
+        mu_xml_add(list, "node", MU_XML_PAIRS("id", id, "uname", id));
         json_object_foreach(json_object_get(one, "attributes"), name, value)
         {
-            struct mu_doc_element *pair = mu_doc_add(state, "nvpair");
-
-            mu_doc_set(pair, "id",
-                       mu_text_make(arena, "status-%lld-%s",
-                                    (long long)mu_field_number(one, "id"),
-                                    name));
-            mu_doc_set(pair, "name", name);
-            mu_doc_set(pair, "value",
-                       json_is_string(value) ? json_string_value(value) : "");
+            mu_xml_add_nvpair(
+                state,
+                mu_text_make(arena, "status-%lld-%s", (long long)mu_field_number(one, "id"), name),
+                name, json_is_string(value) ? json_string_value(value) : "");
         }
     }
     return doc;

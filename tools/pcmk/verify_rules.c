@@ -8,6 +8,7 @@
 #include "model/names.h"
 #include "model/option.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/verify.h"
 
 #define ERROR(check, ...) \
@@ -49,17 +50,7 @@ static const char *
 value_of(const struct mu_doc_element *owner, const char *set_name,
          const char *name)
 {
-    for (const struct mu_doc_element *set =
-             owner ? mu_doc_first_named(owner, set_name) : NULL;
-         set; set = mu_doc_next_named(set, set_name)) {
-        const struct mu_doc_element *pair =
-            mu_doc_first_with(set, "nvpair", "name", name);
-
-        if (pair && !mu_doc_first_named(set, "rule")) {
-            return mu_doc_get(pair, "value");
-        }
-    }
-    return NULL;
+    return mu_doc_get(mu_xml_find_pair(owner, set_name, name), "value");
 }
 
 static const char *
@@ -278,8 +269,7 @@ each(struct check *check, const char *section, const char *names,
     const struct mu_doc_element *top =
         mu_cib_request_section(check->cib, section);
 
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
+    mu_xml_walk(one, top) {
         if (mu_doc_get(one, "id") &&
             mu_names_is_among(mu_doc_name(one), names)) {
             visit(check, one, mu_doc_get(one, "id"));
@@ -295,8 +285,7 @@ mu_pcmk_verify_rules(struct mu_pcmk_findings *findings,
     struct check check = {.findings = findings, .cib = cib};
 
     properties_check(&check);
-    for (const struct mu_doc_element *node = nodes ? mu_doc_first(nodes) : NULL;
-         node; node = mu_doc_next(node)) {
+    mu_xml_foreach(node, nodes) {
         node_check(&check, node);
     }
     each(&check, "resources", "primitive group clone master", resource_check);

@@ -8,6 +8,7 @@
 #include "sys/pcmk_command.h"
 #include "tools/common/agent/agent_rules.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/handover.h"
@@ -25,9 +26,7 @@ is_yes(const char *value)
 static const struct mu_doc_element *
 state_find(const struct mu_doc *cib, const char *node)
 {
-    const struct mu_doc_element *one = mu_doc_root(cib);
-
-    for (; one; one = mu_doc_walk(one, mu_doc_root(cib))) {
+    mu_xml_walk(one, mu_doc_root(cib)) {
         const char *name = mu_doc_get(one, "uname");
 
         if (mu_doc_is(one, "node_state") && name && strcmp(name, node) == 0) {
@@ -97,9 +96,7 @@ mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib,
 static int
 nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    const struct mu_doc_element *one = mu_doc_root(cib);
-
-    for (; one; one = mu_doc_walk(one, mu_doc_root(cib))) {
+    mu_xml_walk(one, mu_doc_root(cib)) {
         const char *name = mu_doc_get(one, "uname");
         const char *type = mu_doc_get(one, "type");
 
@@ -131,14 +128,13 @@ void
 mu_adopt_warn_of_hooks(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     const struct mu_agent_rules rules = {.arena = &adopt->tool->arena};
-    const struct mu_doc_element *root = mu_doc_root(cib);
 
     if (!adopt->to.manager.is_ours || mu_pcmk_command_is_ours("crm_attribute")) {
         return;
     }
     mu_output_line("Hooks and scripts that call Pacemaker's commands in /usr/sbin will fail "
                    "until you install muster-pacemaker-compat after the handover.");
-    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+    mu_xml_walk(one, mu_doc_root(cib)) {
         const char *provider = mu_doc_get(one, "provider");
         const char *type = mu_doc_get(one, "type");
         const char *lack =

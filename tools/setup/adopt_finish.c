@@ -84,9 +84,7 @@ saved_read(const struct mu_adopt *adopt, struct mu_doc **ret_cib)
     if (error == -ENOENT) {
         return MU_TOOL_OK;
     }
-    return error || mu_doc_parse(
-                        (struct mu_span){(const unsigned char *)text, size},
-                        ret_cib, &err)
+    return error || mu_doc_parse(mu_tool_span(text, size), ret_cib, &err)
                ? mu_tool_fail(adopt->tool, "cannot read \"%s\": %s", path,
                               error ? strerror(-error) : err.text)
                : MU_TOOL_OK;

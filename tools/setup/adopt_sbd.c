@@ -71,8 +71,8 @@ facts_read(const struct mu_adopt *adopt, const struct mu_doc *cib)
 
     mu_text_buffer_init(&text, arena);
     mu_doc_write_file(cib, &text);
-    if (mu_read_cib(arena, (struct mu_span){(const unsigned char *)text.data, text.length},
-                    mu_tool_now_ms(), MU_CONFIG_LENIENT, &snapshot, NULL) == 0) {
+    if (mu_read_cib(arena, mu_tool_span(text.data, text.length), mu_tool_now_ms(),
+                    MU_CONFIG_LENIENT, &snapshot, NULL) == 0) {
         facts.policy = mu_lease_read_policy(arena, snapshot->config, mu_tool_now_ms());
     }
     mu_sbd_read_settings(facts.settings);

@@ -7,8 +7,11 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "crm/values.h"
+#include "model/cib_request.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/setup/machine.h"
 
 #define MARK_ID "muster-adopt"
@@ -18,24 +21,6 @@
 static const char scratch_file[] = MU_HANDOVER_DIRECTORY "/scratch.xml";
 
 typedef bool element_filter(const struct mu_doc_element *element);
-
-static bool
-has_value(const struct mu_doc_element *element, const char *name,
-          const char *value)
-{
-    const char *found = element ? mu_doc_get(element, name) : NULL;
-
-    return found && strcmp(found, value) == 0;
-}
-
-static const struct mu_doc_element *
-section_find(const struct mu_doc *cib, const char *name)
-{
-    const struct mu_doc_element *configuration =
-        mu_doc_first_named(mu_doc_root(cib), "configuration");
-
-    return configuration ? mu_doc_first_named(configuration, name) : NULL;
-}
 
 /* Returns the first element from 'one' on, within 'top', that matches. */
 static const struct mu_doc_element *
@@ -65,8 +50,7 @@ matches_remove(struct mu_doc *cib, element_filter *matches)
 static bool
 is_mark(const struct mu_doc_element *element)
 {
-    return mu_doc_is(element, "cluster_property_set") &&
-           has_value(element, "id", MARK_ID);
+    return mu_doc_is(element, "cluster_property_set") && mu_xml_has(element, "id", MARK_ID);
 }
 
 static bool
@@ -81,18 +65,14 @@ is_saved_set(const struct mu_doc_element *element)
 static bool
 is_maintenance_off(const struct mu_doc_element *element)
 {
-    const char *value = mu_doc_get(element, "value");
-    bool is_on = false;
-
-    return has_value(element, "name", "maintenance-mode") &&
-           (!value || mu_text_parse_bool(value, &is_on) < 0 || !is_on);
+    return mu_xml_has(element, "name", "maintenance-mode") &&
+           !mu_value_bool(mu_doc_get(element, "value"), false);
 }
 
 static bool
 is_mark_property(const struct mu_doc_element *element)
 {
-    return has_value(element, "name", "maintenance-mode") &&
-           is_mark(mu_doc_parent(element));
+    return mu_xml_has(element, "name", "maintenance-mode") && is_mark(mu_doc_parent(element));
 }
 
 static bool
@@ -104,17 +84,16 @@ is_rival_property(const struct mu_doc_element *element)
 static bool
 is_user_property(const struct mu_doc_element *element)
 {
-    return mu_doc_is(element, "nvpair") &&
-           !has_value(element, "name", "dc-version") &&
-           !has_value(element, "name", "cluster-infrastructure") &&
-           !has_value(element, "name", "cluster-name") &&
-           !has_value(element, "name", "have-watchdog");
+    return mu_doc_is(element, "nvpair") && !mu_xml_has(element, "name", "dc-version") &&
+           !mu_xml_has(element, "name", "cluster-infrastructure") &&
+           !mu_xml_has(element, "name", "cluster-name") &&
+           !mu_xml_has(element, "name", "have-watchdog");
 }
 
 bool
 mu_handover_is_marked(const struct mu_doc *cib)
 {
-    const struct mu_doc_element *properties = section_find(cib, "crm_config");
+    const struct mu_doc_element *properties = mu_cib_request_section(cib, "crm_config");
 
     return match_find(properties, properties, is_mark);
 }
@@ -122,7 +101,7 @@ mu_handover_is_marked(const struct mu_doc *cib)
 bool
 mu_handover_is_in_maintenance(const struct mu_doc *cib)
 {
-    const struct mu_doc_element *top = section_find(cib, "crm_config");
+    const struct mu_doc_element *top = mu_cib_request_section(cib, "crm_config");
 
     return match_find(top, top, is_mark_property) &&
            !match_find(top, top, is_maintenance_off);
@@ -131,8 +110,8 @@ mu_handover_is_in_maintenance(const struct mu_doc *cib)
 bool
 mu_handover_is_blank(const struct mu_doc *cib)
 {
-    const struct mu_doc_element *properties = section_find(cib, "crm_config");
-    const struct mu_doc_element *resources = section_find(cib, "resources");
+    const struct mu_doc_element *properties = mu_cib_request_section(cib, "crm_config");
+    const struct mu_doc_element *resources = mu_cib_request_section(cib, "resources");
 
     return !(resources && mu_doc_first(resources)) &&
            !match_find(properties, properties, is_user_property);
@@ -219,14 +198,13 @@ idle_wait(struct mu_tool *tool, const struct mu_setup_manager *manager,
 static bool
 is_fence_device(const struct mu_doc *cib, const char *id)
 {
-    const struct mu_doc_element *resources = section_find(cib, "resources");
-    const struct mu_doc_element *one =
-        resources ? mu_doc_find(resources, id) : NULL;
+    const struct mu_doc_element *resources = mu_cib_request_section(cib, "resources");
+    const struct mu_doc_element *one = mu_doc_find(resources, id);
 
     if (one && mu_doc_get(one, "template")) {
         one = mu_doc_find(resources, mu_doc_get(one, "template"));
     }
-    return has_value(one, "class", "stonith");
+    return mu_xml_has(one, "class", "stonith");
 }
 
 /* 'line' is like "  * Start  power:0  ( node1 )". A started fence device is
@@ -300,8 +278,7 @@ is_lost_status(const struct mu_doc_element *element)
         return owner && mu_doc_is(owner, "transient_attributes") &&
                !is_carried(mu_doc_get(element, "name"));
     }
-    return mu_doc_is(element, "lrm_resource") &&
-           has_value(element, "class", "stonith");
+    return mu_doc_is(element, "lrm_resource") && mu_xml_has(element, "class", "stonith");
 }
 
 int
@@ -372,14 +349,13 @@ static void
 attributes_write(const struct mu_doc_element *state,
                  struct mu_text_buffer *text)
 {
-    const struct mu_doc_element *one = state;
     const char *id = mu_doc_get(state, "id");
     unsigned count = 0;
 
     mu_text_buffer_add(
         text, "<node id=\"%s\"><instance_attributes id=\"" MARK_ID "-%s\">", id,
         id);
-    for (; one; one = mu_doc_walk(one, state)) {
+    mu_xml_walk(one, state) {
         if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") &&
             is_carried(mu_doc_get(one, "name"))) {
             mu_text_buffer_add(text, "<nvpair id=\"" MARK_ID "-%s-%u\" name=\"",
@@ -399,15 +375,13 @@ attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from,
 {
     const struct mu_doc_element *status =
         mu_doc_first_named(mu_doc_root(cib), "status");
-    const struct mu_doc_element *state =
-        status ? mu_doc_first_named(status, "node_state") : NULL;
     struct mu_text_buffer nodes;
 
     mu_text_buffer_init(&nodes, &tool->arena);
     mu_text_buffer_add(&nodes, "<nodes>");
-    for (; state; state = mu_doc_next_named(state, "node_state")) {
+    mu_xml_foreach_named(state, status, "node_state") {
         /* A remote node is offline during a handover, and need not be listed. */
-        if (mu_doc_get(state, "id") && !has_value(state, "remote_node", "true")) {
+        if (mu_doc_get(state, "id") && !mu_xml_has(state, "remote_node", "true")) {
             attributes_write(state, &nodes);
         }
     }
@@ -434,7 +408,7 @@ int
 mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
                   const struct mu_doc *cib)
 {
-    const struct mu_doc_element *top = section_find(cib, "crm_config");
+    const struct mu_doc_element *top = mu_cib_request_section(cib, "crm_config");
     const struct mu_doc_element *off = match_find(top, top, is_rival_property);
     const struct mu_doc_element *own = match_find(top, top, is_mark_property);
     const char *mark = mu_text_make(
@@ -457,7 +431,7 @@ mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
          off = match_find(mu_doc_walk(off, top), top, is_rival_property)) {
         code = property_delete(tool, from, "nvpair", mu_doc_get(off, "id"));
     }
-    top = section_find(cib, "nodes");
+    top = mu_cib_request_section(cib, "nodes");
     if (!code && !match_find(top, top, is_saved_set)) {
         code = attributes_save(tool, from, cib);
     }
@@ -495,7 +469,7 @@ static int
 attributes_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
                  const struct mu_doc *cib)
 {
-    const struct mu_doc_element *top = section_find(cib, "nodes");
+    const struct mu_doc_element *top = mu_cib_request_section(cib, "nodes");
     int code = MU_TOOL_OK;
 
     for (const struct mu_doc_element *one = top; one && !code;
@@ -599,7 +573,7 @@ mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
     /* What the manager has already is at least as new as what was saved. */
     source = saved && mu_handover_is_blank(live) ? saved : live;
     top = mu_doc_root(live);
-    nodes = section_find(source, "nodes");
+    nodes = mu_cib_request_section(source, "nodes");
     if (source == saved || match_find(nodes, nodes, is_saved_set)) {
         code = attributes_carry(tool, to, source);
         if (!code && saved &&

@@ -112,11 +112,9 @@ mu_setup_manager_try_cib(struct mu_tool *tool,
     const char *text;
 
     /* The XML starts after any warning. */
-    if (run(tool, manager, (const char *[]){"cibadmin", "-Q", NULL}, true,
-            &text) ||
+    if (run(tool, manager, (const char *[]){"cibadmin", "-Q", NULL}, true, &text) ||
         !(text = strstr(text, "<cib")) ||
-        mu_doc_parse((struct mu_span){(const unsigned char *)text, strlen(text)},
-                     &cib, &err)) {
+        mu_doc_parse(mu_tool_span(text, strlen(text)), &cib, &err)) {
         return NULL;
     }
     return cib;

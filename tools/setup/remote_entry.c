@@ -9,38 +9,26 @@
 #include "base/text.h"
 #include "crm/crm.h"
 #include "crm/edit.h"
+#include "model/cib_request.h"
 #include "model/remote_salt.h"
 #include "model/ringconf.h"
 #include "remote/link.h"
+#include "tools/common/cli/tool.h"
+#include "tools/common/config/xml.h"
 
 #define SALT MU_REMOTE_SALT_NAME
 
 static const struct mu_doc_element *
-section_find(const struct mu_doc *cib, const char *name)
-{
-    return mu_doc_first_named(mu_doc_first_named(mu_doc_root(cib), "configuration"), name);
-}
-
-static const struct mu_doc_element *
 resource_find(const struct mu_doc *cib, const char *id)
 {
-    const struct mu_doc_element *resources = section_find(cib, "resources");
-
-    return resources ? mu_doc_find(resources, id) : NULL;
+    return mu_doc_find(mu_cib_request_section(cib, "resources"), id);
 }
 
 /* Unlike mu_edit_get(), it never takes the node for the connection of the same name. */
 static const char *
 value_find(const struct mu_doc *cib, const char *id, const char *name)
 {
-    const struct mu_doc_element *top = resource_find(cib, id);
-
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
-        if (mu_doc_is(one, "nvpair") && mu_text_equal_or_null(mu_doc_get(one, "name"), name)) {
-            return mu_doc_get(one, "value");
-        }
-    }
-    return NULL;
+    return mu_doc_get(mu_xml_search(resource_find(cib, id), "nvpair", "name", name), "value");
 }
 
 static bool
@@ -169,7 +157,7 @@ meta_set(struct mu_doc *cib, const char *id, const char *name, const char *value
 static int
 text_apply(struct mu_doc *cib, const char *text, struct mu_report *report)
 {
-    return mu_crm_apply(cib, (struct mu_span){(const unsigned char *)text, strlen(text)},
+    return mu_crm_apply(cib, mu_tool_span(text, strlen(text)),
                         &(struct mu_crm_options){.mode = MU_CRM_TYPED}, report);
 }
 
@@ -208,9 +196,8 @@ mu_setup_remote_entry_delete(struct mu_doc *cib, const char *name, const char *g
     static const char *const names[] = {"remote-node",          "remote-addr",
                                         "remote-port",          "remote-connect-timeout",
                                         "remote-allow-migrate", SALT};
-    const struct mu_doc_element *nodes = section_find(cib, "nodes");
-    const struct mu_doc_element *listed =
-        nodes ? mu_doc_first_with(nodes, "node", "uname", name) : NULL;
+    const struct mu_doc_element *nodes = mu_cib_request_section(cib, "nodes");
+    const struct mu_doc_element *listed = mu_doc_first_with(nodes, "node", "uname", name);
     int error = 0;
 
     /* The name is unambiguous only while either the connection or the node is listed. */

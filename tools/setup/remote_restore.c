@@ -16,6 +16,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_edit.h"
+#include "tools/common/config/xml.h"
 #include "tools/setup/remote.h"
 
 /* A remote node prefers its former connection for a minute. */
@@ -46,11 +47,8 @@ pairs_add(struct mu_arena *arena, struct mu_doc_element *primitive, const char *
 
     mu_doc_set(set, "id", id);
     for (uint32_t i = 0; i < count; i++) {
-        struct mu_doc_element *pair = mu_doc_add(set, "nvpair");
-
-        mu_doc_set(pair, "id", mu_text_make(arena, "%s-%s", id, pairs[i].name));
-        mu_doc_set(pair, "name", pairs[i].name);
-        mu_doc_set(pair, "value", pairs[i].value);
+        mu_xml_add_nvpair(set, mu_text_make(arena, "%s-%s", id, pairs[i].name), pairs[i].name,
+                          pairs[i].value);
     }
 }
 
@@ -72,11 +70,9 @@ connection_add(struct mu_arena *arena, const struct mu_config *config,
     if (target && mu_names_parse_role(target, &role) && role == MU_ROLE_STOPPED) {
         return false;
     }
-    primitive = mu_doc_add(resources, "primitive");
-    mu_doc_set(primitive, "id", config->resources[node->connection].id);
-    mu_doc_set(primitive, "class", "ocf");
-    mu_doc_set(primitive, "provider", "pacemaker");
-    mu_doc_set(primitive, "type", "remote");
+    primitive = mu_xml_add(resources, "primitive",
+                           MU_XML_PAIRS("id", config->resources[node->connection].id, "class",
+                                        "ocf", "provider", "pacemaker", "type", "remote"));
     mu_params_resolve_values(arena, &context, "start", 0, &start);
     pairs_add(arena, primitive, "instance_attributes", start.params, start.params_count);
     pairs_add(arena, primitive, "meta_attributes", &salt, *salt.value ? 1 : 0);

@@ -40,9 +40,7 @@ cib_check(struct mu_tool *tool, const struct mu_setup_archive_file *cib,
 {
     const struct mu_config *config;
     struct mu_doc *doc = NULL;
-    int error = mu_doc_parse(
-        (struct mu_span){(const unsigned char *)cib->data, cib->size}, &doc,
-        err);
+    int error = mu_doc_parse(mu_tool_span(cib->data, cib->size), &doc, err);
 
     if (!error) {
         error =
@@ -291,8 +289,8 @@ xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, s
 static int
 configuration_load(struct mu_tool *tool, const struct restore *restore)
 {
-    const char *connections = mu_setup_remote_stage(
-        tool, (struct mu_span){(const unsigned char *)restore->cib->data, restore->cib->size});
+    const char *connections =
+        mu_setup_remote_stage(tool, mu_tool_span(restore->cib->data, restore->cib->size));
     bool is_loaded =
         !connections || xml_load(tool, restore, connections, strlen(connections), true);
 

@@ -80,8 +80,7 @@ file_write(struct web *web, const char *path, const char *text, bool is_secret)
                                         .mode = is_secret ? 0400 : 0644,
                                         .owner = &owner,
                                         .sync = MU_ATOMIC_FILE_SYNC_CONTENT};
-    int error = mu_atomic_file_replace(
-        &file, (struct mu_span){(const unsigned char *)text, strlen(text)});
+    int error = mu_atomic_file_replace(&file, mu_tool_span(text, strlen(text)));
 
     return error ? mu_error_file(web->tool, "write", path, error) : MU_TOOL_OK;
 }

@@ -10,6 +10,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
+#include "tools/common/config/xml.h"
 #include "tools/muster/configure/shadow.h"
 #include "tools/shell/complete.h"
 
@@ -104,8 +105,7 @@ offer_names(const struct mu_complete *complete, const struct kind *kind)
     const struct mu_doc_element *root =
         complete->cib ? mu_doc_root(complete->cib) : NULL;
 
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    mu_xml_walk(one, root) {
         for (size_t i = 0; kind->elements[i]; i++) {
             const char *name = mu_doc_get(
                 one, strcmp(kind->name, "NODE") == 0 ? "uname" : "id");
@@ -140,8 +140,7 @@ offer_objects(const struct mu_complete *complete)
         const struct mu_doc_element *section =
             mu_doc_first_named(configuration, sections[i]);
 
-        for (const struct mu_doc_element *one = section; one;
-             one = mu_doc_walk(one, section)) {
+        mu_xml_walk(one, section) {
             const char *id = mu_doc_get(one, "id");
             bool is_member =
                 strcmp(sections[i], "resources") == 0 &&

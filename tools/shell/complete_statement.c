@@ -5,6 +5,8 @@
 
 #include "model/option.h"
 #include "tools/common/agent/agents.h"
+#include "tools/common/cli/tool.h"
+#include "tools/common/config/xml.h"
 #include "tools/shell/complete.h"
 
 enum { NOTE_SIZE = 200 };
@@ -36,7 +38,7 @@ agent_of(const struct mu_complete *complete, const char *name)
 {
     const struct mu_doc_element *found =
         complete->cib ? mu_doc_find(mu_doc_root(complete->cib), name) : NULL;
-    const char *provider = found ? mu_doc_get(found, "provider") : NULL;
+    const char *provider = mu_doc_get(found, "provider");
 
     return found && mu_doc_get(found, "class") && mu_doc_get(found, "type")
                ? mu_text_make(&complete->tool->arena, "%s:%s%s%s",
@@ -60,8 +62,7 @@ agent_read(const struct mu_complete *complete, const char *name)
     }
     if (!name || !mu_agents_parse(&complete->tool->arena, name, &agent) ||
         mu_agents_metadata(&complete->tool->arena, &agent, &xml, &size, NULL) ||
-        mu_doc_parse((struct mu_span){(const unsigned char *)xml, size}, &doc,
-                     NULL)) {
+        mu_doc_parse(mu_tool_span(xml, size), &doc, NULL)) {
         return NULL;
     }
     return doc;
@@ -73,14 +74,12 @@ offer_parameter_values(const struct mu_complete *complete,
 {
     const struct mu_doc_element *content =
         mu_doc_first_named(parameter, "content");
-    const char *type = content ? mu_doc_get(content, "type") : NULL;
-    const char *usual = content ? mu_doc_get(content, "default") : NULL;
+    const char *type = mu_doc_get(content, "type");
+    const char *usual = mu_doc_get(content, "default");
     const char *name = mu_doc_get(parameter, "name");
     struct mu_arena *arena = &complete->tool->arena;
-    const struct mu_doc_element *option =
-        content ? mu_doc_first_named(content, "option") : NULL;
 
-    for (; option; option = mu_doc_next_named(option, "option")) {
+    mu_xml_foreach_named(option, content, "option") {
         const char *value = mu_doc_get(option, "value");
 
         mu_complete_offer(
@@ -147,11 +146,9 @@ offer_parameters(const struct mu_complete *complete, const struct mu_doc *agent)
 {
     const struct mu_doc_element *list =
         mu_doc_first_named(mu_doc_root(agent), "parameters");
-    const struct mu_doc_element *one =
-        list ? mu_doc_first_named(list, "parameter") : NULL;
     size_t length = strcspn(complete->start, "=");
 
-    for (; one; one = mu_doc_next_named(one, "parameter")) {
+    mu_xml_foreach_named(one, list, "parameter") {
         const char *name = mu_doc_get(one, "name");
         const char *required = mu_doc_get(one, "required");
 
@@ -233,8 +230,7 @@ offer_actions(const struct mu_complete *complete, const struct mu_doc *agent)
 {
     const struct mu_doc_element *list =
         agent ? mu_doc_first_named(mu_doc_root(agent), "actions") : NULL;
-    const struct mu_doc_element *one =
-        list ? mu_doc_first_named(list, "action") : NULL;
+    const struct mu_doc_element *one = mu_doc_first_named(list, "action");
 
     if (!one) {
         mu_complete_offer_words(complete, "monitor|start|stop");
@@ -259,8 +255,7 @@ offer_advice(const struct mu_complete *complete, const struct mu_doc *agent)
 {
     const struct mu_doc_element *list =
         agent ? mu_doc_first_named(mu_doc_root(agent), "actions") : NULL;
-    const struct mu_doc_element *one =
-        list ? mu_doc_first_named(list, "action") : NULL;
+    const struct mu_doc_element *one = mu_doc_first_named(list, "action");
     const char *operation = NULL;
 
     for (int i = 0; i + 1 < complete->count; i++) {
@@ -340,8 +335,7 @@ offer_primitive(const struct mu_complete *complete)
 
     if (complete->count == 1) {
         (void)mu_complete_offer_kind(complete, "AGENT");
-        for (const struct mu_doc_element *one = root; one;
-             one = mu_doc_walk(one, root)) {
+        mu_xml_walk(one, root) {
             if (mu_doc_is(one, "template") && mu_doc_get(one, "id")) {
                 mu_complete_offer(complete,
                                   mu_text_make(&complete->tool->arena, "@%s",

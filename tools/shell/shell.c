@@ -361,9 +361,7 @@ run_script(struct shell *shell, const char *script)
         return code;
     }
     shell->name = strcmp(script, "-") == 0 ? "standard input" : script;
-    if (mu_lexer_split(&tool->arena,
-                       (struct mu_span){(const unsigned char *)text, size},
-                       &result, &err)) {
+    if (mu_lexer_split(&tool->arena, mu_tool_span(text, size), &result, &err)) {
         return mu_tool_fail_errbuf(tool, shell->name, &err);
     }
     if (result.count == 0) {
@@ -531,9 +529,7 @@ run_text(struct shell *shell, const char *text)
     struct mu_arena arena;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    if (mu_lexer_split(
-            &arena, (struct mu_span){(const unsigned char *)text, strlen(text)},
-            &result, &err)) {
+    if (mu_lexer_split(&arena, mu_tool_span(text, strlen(text)), &result, &err)) {
         shell->code = mu_tool_fail(shell->tool, "%s", err.text);
         result.count = 0;
     }

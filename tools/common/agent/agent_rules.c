@@ -15,6 +15,8 @@
 #include "model/names.h"
 #include "sys/pcmk_command.h"
 #include "tools/common/agent/agents.h"
+#include "tools/common/cli/tool.h"
+#include "tools/common/config/xml.h"
 
 struct mu_agent_rules_answer {
     struct mu_agent_rules_answer *next;
@@ -34,16 +36,13 @@ static void
 parameters_read(struct mu_arena *arena, const struct mu_doc_element *root,
                 bool is_fence, struct mu_verify_agent *agent)
 {
-    const struct mu_doc_element *list = mu_doc_first_named(root, "parameters");
-    const struct mu_doc_element *item =
-        list ? mu_doc_first_named(list, "parameter") : NULL;
     MU_VEC(struct mu_verify_parameter) parameters = {0};
 
-    for (; item; item = mu_doc_next_named(item, "parameter")) {
+    mu_xml_foreach_named(item, mu_doc_first_named(root, "parameters"), "parameter") {
         const struct mu_doc_element *content =
             mu_doc_first_named(item, "content");
         const char *name = mu_doc_get(item, "name");
-        const char *value = content ? mu_doc_get(content, "default") : NULL;
+        const char *value = mu_doc_get(content, "default");
         const char *old_name = mu_doc_get(item, "obsoletes");
 
         if (name) {
@@ -67,12 +66,9 @@ static void
 actions_read(struct mu_arena *arena, const struct mu_doc_element *root,
              struct mu_verify_agent *agent)
 {
-    const struct mu_doc_element *list = mu_doc_first_named(root, "actions");
-    const struct mu_doc_element *item =
-        list ? mu_doc_first_named(list, "action") : NULL;
     MU_VEC(struct mu_verify_action) actions = {0};
 
-    for (; item; item = mu_doc_next_named(item, "action")) {
+    mu_xml_foreach_named(item, mu_doc_first_named(root, "actions"), "action") {
         const char *name = mu_doc_get(item, "name");
 
         agent->is_automatic |= mu_value_bool(mu_doc_get(item, "automatic"), false);
@@ -161,8 +157,7 @@ agent_ask(const struct mu_agent_rules *rules, const struct mu_agents_name *name)
                    : NULL;
     }
     if (mu_agents_metadata(arena, name, &xml, &size, NULL) < 0 ||
-        mu_doc_parse((struct mu_span){(const unsigned char *)xml, size}, &doc,
-                     NULL) < 0) {
+        mu_doc_parse(mu_tool_span(xml, size), &doc, NULL) < 0) {
         return NULL;
     }
     agent = mu_arena_new(arena, struct mu_verify_agent, 1);

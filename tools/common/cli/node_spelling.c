@@ -9,6 +9,7 @@
 #include "doc/doc.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
+#include "tools/common/config/xml.h"
 
 enum { TIMEOUT_MS = 2000 };
 
@@ -40,7 +41,6 @@ cib_read(struct mu_tool *tool)
     json_t *result = tool->file ? NULL : ask("cib");
     const char *xml = mu_field_text(result, "xml");
     size_t size = xml ? strlen(xml) : 0;
-    struct mu_errbuf err = {0};
     struct mu_doc *doc = NULL;
     struct stat file;
     char *text;
@@ -50,10 +50,7 @@ cib_read(struct mu_tool *tool)
         !mu_tool_read_file(tool, tool->file, &text, &size)) {
         xml = text;
     }
-    if (xml && mu_doc_parse((struct mu_span){(const unsigned char *)xml, size},
-                            &doc, &err)) {
-        doc = NULL;
-    }
+    doc = xml ? mu_xml_parse(mu_tool_span(xml, size)) : NULL;
     json_decref(result);
     return doc;
 }
@@ -66,8 +63,7 @@ nodes_of(const struct mu_doc *cib)
     const struct mu_doc_element *top = cib ? mu_doc_root(cib) : NULL;
     json_t *nodes = json_array();
 
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
+    mu_xml_walk(one, top) {
         if (mu_doc_is(one, "node")) {
             (void)json_array_append_new(
                 nodes, json_pack("{s:s?}", "name", mu_doc_get(one, "uname")));

@@ -7,6 +7,7 @@
 
 #include "doc/doc.h"
 #include "model/names.h"
+#include "tools/common/config/xml.h"
 
 static const char hidden[] = MU_NAMES_HIDDEN;
 
@@ -37,7 +38,7 @@ mu_scrub_is_private(const struct mu_scrub *scrub, const struct mu_doc_element *p
 {
     const char *name = mu_doc_is(pair, "nvpair") ? mu_doc_get(pair, "name") : NULL;
     const struct mu_doc_element *owner = name ? owner_of(pair) : NULL;
-    const char *type = owner ? mu_doc_get(owner, "type") : NULL;
+    const char *type = mu_doc_get(owner, "type");
     const char *class_name = type ? mu_doc_get(owner, "class") : NULL;
 
     return type && scrub->is_private &&
@@ -97,15 +98,13 @@ mu_scrub_xml(struct mu_scrub *scrub, const char *file, struct mu_span xml,
              struct mu_text_buffer *text, struct mu_errbuf *err)
 {
     struct mu_text_buffer clean;
-    const struct mu_doc_element *one;
     struct mu_doc *doc;
     int error = mu_doc_parse(xml, &doc, err);
 
     if (error) {
         return error;
     }
-    for (one = mu_doc_root(doc); one;
-         one = mu_doc_walk(one, mu_doc_root(doc))) {
+    mu_xml_walk(one, mu_doc_root(doc)) {
         scrub_element(scrub, file, doc, one);
         scrub_parts(scrub, file, mu_doc_edit(doc, one));
     }

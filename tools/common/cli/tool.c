@@ -331,7 +331,7 @@ mu_tool_read_text(struct mu_tool *tool, const char *path, char **ret_text,
                             strerror(-error));
     }
     decompress(tool, path, &bytes, ret_size);
-    text = (struct mu_span){(const unsigned char *)bytes, *ret_size};
+    text = mu_tool_span(bytes, *ret_size);
     if (mu_encoding_decode(&tool->arena, text, &text, &err) ||
         mu_encoding_check(text, &err)) {
         return mu_tool_fail_errbuf(tool, thing, &err);
@@ -406,8 +406,7 @@ mu_tool_write_over(const char *path, const char *text, size_t size)
     /* Some file systems, and what is no file, cannot keep room. */
     error = error == ENOSPC || error == EFBIG ? -error : 0;
     if (!error) {
-        error = mu_atomic_file_write_all(
-            file, (struct mu_span){(const unsigned char *)text, size});
+        error = mu_atomic_file_write_all(file, mu_tool_span(text, size));
     }
     if (!error && ftruncate(file, (off_t)size) && errno != EINVAL) {
         error = -errno;

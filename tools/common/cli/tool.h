@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/errbuf.h"
+#include "base/span.h"
 #include "base/vec.h"
 
 /* Starts a line that holds a diagnostic as JSON (RFC 7464). Messages cannot contain it. */
@@ -192,5 +193,12 @@ void mu_tool_look(struct mu_tool *tool);
 
 /* Wall clock in milliseconds since 1970. */
 int64_t mu_tool_now_ms(void);
+
+/* The bytes of a string, without its NUL. */
+static inline struct mu_span
+mu_tool_span(const char *text, size_t size)
+{
+    return (struct mu_span){(const unsigned char *)text, size};
+}
 
 #endif /* MU_TOOLS_COMMON_TOOL_H */

@@ -204,8 +204,8 @@ picture_read(struct mu_tool *tool, int64_t timeout_ms,
     }
     mu_state_init(state, mu_arena_new_child(&tool->arena, STATE_SIZE_MAX),
                   mu_arena_new_child(&tool->arena, STATE_SIZE_MAX));
-    r = mu_state_dump_decode((struct mu_span){(const unsigned char *)reply.data, reply.size},
-                             PACKAGE_VERSION, state, ret_coordinator);
+    r = mu_state_dump_decode(mu_tool_span(reply.data, reply.size), PACKAGE_VERSION, state,
+                             ret_coordinator);
     free(reply.data);
     *ret_state = state;
     return r;
@@ -246,7 +246,7 @@ configured(struct mu_tool *tool, const struct mu_doc *cib)
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_pretty(configuration, 1, &text);
-    request.xml = (struct mu_span){(const unsigned char *)text.data, text.length};
+    request.xml = mu_tool_span(text.data, text.length);
     return mu_state_dump_change(state, &request, mu_tool_now_ms(), &tool->arena,
                                 &refusal) < 0
                ? NULL
@@ -299,9 +299,8 @@ mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
     } else {
         mu_doc_write_line(mu_doc_root(cib), &text);
     }
-    return mu_read_cib(&tool->arena,
-                       (struct mu_span){(const unsigned char *)text.data, text.length},
-                       mu_tool_now_ms(), MU_CONFIG_STRICT, ret_snapshot, &err)
+    return mu_read_cib(&tool->arena, mu_tool_span(text.data, text.length), mu_tool_now_ms(),
+                       MU_CONFIG_STRICT, ret_snapshot, &err)
                ? mu_tool_fail_errbuf(tool, "refused", &err)
                : MU_TOOL_OK;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "model/cib_request.h"
+#include "tools/common/config/xml.h"
 
 /* Tells the default that a cluster began with from what people have set. */
 #define BEGUN_ID "new-cluster-resource-stickiness"
@@ -12,23 +13,7 @@
 static bool
 has_any(const struct mu_doc *doc, const char *section)
 {
-    const struct mu_doc_element *found = mu_cib_request_section(doc, section);
-
-    return found && mu_doc_first(found);
-}
-
-static bool
-has_stickiness(const struct mu_doc *doc)
-{
-    const struct mu_doc_element *top = mu_cib_request_section(doc, "rsc_defaults");
-
-    for (const struct mu_doc_element *at = top; at; at = mu_doc_walk(at, top)) {
-        if (mu_doc_is(at, "nvpair") && mu_doc_get(at, "name") &&
-            strcmp(mu_doc_get(at, "name"), "resource-stickiness") == 0) {
-            return true;
-        }
-    }
-    return false;
+    return mu_doc_first(mu_cib_request_section(doc, section));
 }
 
 /* A set with a rule does not always hold. */
@@ -36,8 +21,7 @@ static struct mu_doc_element *
 defaults_get(struct mu_doc *doc)
 {
     const struct mu_doc_element *section = mu_cib_request_section(doc, "rsc_defaults");
-    const struct mu_doc_element *set =
-        section ? mu_doc_first_named(section, "meta_attributes") : NULL;
+    const struct mu_doc_element *set = mu_doc_first_named(section, "meta_attributes");
     struct mu_doc_element *made;
 
     while (set && mu_doc_first_named(set, "rule")) {
@@ -51,9 +35,7 @@ defaults_get(struct mu_doc *doc)
             ? mu_doc_edit(doc, section)
             : mu_doc_add(mu_doc_edit(doc, mu_doc_parent(mu_cib_request_section(doc, "resources"))),
                          "rsc_defaults");
-    made = mu_doc_add(made, "meta_attributes");
-    mu_doc_set(made, "id", "rsc-options");
-    return made;
+    return mu_xml_add(made, "meta_attributes", MU_XML_PAIRS("id", "rsc-options"));
 }
 
 /* What people have changed is theirs: it is not given again. */
@@ -63,7 +45,7 @@ begun_release(struct mu_doc *doc)
     static const char plain_id[] = "rsc-options-resource-stickiness";
     const struct mu_doc_element *root = mu_doc_root(doc);
     const struct mu_doc_element *pair = mu_doc_find(root, BEGUN_ID);
-    const char *value = pair ? mu_doc_get(pair, "value") : NULL;
+    const char *value = mu_doc_get(pair, "value");
 
     if (value && strcmp(value, BEGUN_VALUE) != 0 && !mu_doc_find(root, plain_id)) {
         mu_doc_set(mu_doc_edit(doc, pair), "id", plain_id);
@@ -73,14 +55,14 @@ begun_release(struct mu_doc *doc)
 void
 mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
 {
-    struct mu_doc_element *pair;
     struct mu_doc *before;
     bool is_new;
     bool was_begun;
 
     begun_release(edit->doc);
     if (!edit->base || edit->tool->file || !has_any(edit->doc, "resources") ||
-        has_stickiness(edit->doc) ||
+        mu_xml_search(mu_cib_request_section(edit->doc, "rsc_defaults"), "nvpair", "name",
+                      "resource-stickiness") ||
         mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return;
     }
@@ -91,10 +73,7 @@ mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
     if (!is_new && !(is_whole && was_begun)) {
         return;
     }
-    pair = mu_doc_add(defaults_get(edit->doc), "nvpair");
-    mu_doc_set(pair, "id", BEGUN_ID);
-    mu_doc_set(pair, "name", "resource-stickiness");
-    mu_doc_set(pair, "value", BEGUN_VALUE);
+    mu_xml_add_nvpair(defaults_get(edit->doc), BEGUN_ID, "resource-stickiness", BEGUN_VALUE);
     if (is_new) {
         mu_tool_say(edit->tool,
                     "new cluster: added rsc_defaults resource-stickiness=1, so "

@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "base/overlap.h"
 #include "model/acl_partial.h"
+#include "model/cib_request.h"
 #include "model/config.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
@@ -22,6 +23,7 @@
 #include "tools/common/config/draft.h"
 #include "tools/common/config/precondition.h"
 #include "tools/common/config/validate.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/preview/no_primary.h"
 #include "tools/common/preview/preview.h"
 
@@ -35,10 +37,24 @@ const char mu_cib_edit_empty[] =
     "  <configuration>\n    <crm_config/>\n    <nodes/>\n    <resources/>\n"
     "    <constraints/>\n  </configuration>\n  <status/>\n</cib>";
 
-static struct mu_span
-span_of(const char *text, size_t size)
+/* Makes the current document the baseline of the edit. */
+static void
+baseline_reset(struct mu_cib_edit *edit)
 {
-    return (struct mu_span){(const unsigned char *)text, size};
+    edit->before = mu_xml_format(&edit->tool->arena, edit->doc);
+    edit->before_size = strlen(edit->before);
+}
+
+/* Returns whether 'nodes' might list the node 'name': an entry without a name matches any. */
+static bool
+is_listed(const struct mu_doc_element *nodes, const char *name)
+{
+    mu_xml_foreach_named(one, nodes, "node") {
+        if (!name || !mu_doc_get(one, "uname") || mu_xml_has(one, "uname", name)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int
@@ -52,7 +68,7 @@ open_file(struct mu_tool *tool, struct mu_cib_edit *edit)
         return code;
     }
     edit->before = text;
-    if (mu_doc_parse(span_of(text, edit->before_size), &edit->doc, &err)) {
+    if (mu_doc_parse(mu_tool_span(text, edit->before_size), &edit->doc, &err)) {
         return mu_tool_fail_errbuf(tool, tool->file, &err);
     }
     edit->has_status = true;
@@ -74,9 +90,7 @@ add_nodes(struct mu_cib_edit *edit, const json_t *nodes)
 {
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
-    const struct mu_doc_element *section =
-        configuration ? mu_doc_first_named(configuration, "nodes") : NULL;
-    struct mu_text_buffer text;
+    const struct mu_doc_element *section = mu_doc_first_named(configuration, "nodes");
     const json_t *node;
     bool is_changed = false;
     size_t i;
@@ -84,33 +98,23 @@ add_nodes(struct mu_cib_edit *edit, const json_t *nodes)
     json_array_foreach(nodes, i, node)
     {
         const char *name = mu_field_text(node, "name");
-        const struct mu_doc_element *one =
-            section ? mu_doc_first_named(section, "node") : NULL;
-        struct mu_doc_element *added;
 
-        while (one && name && mu_doc_get(one, "uname") &&
-               strcmp(mu_doc_get(one, "uname"), name) != 0) {
-            one = mu_doc_next_named(one, "node");
-        }
-        if (one || !name || !configuration) {
+        if (is_listed(section, name) || !name || !configuration) {
             continue;
         }
         if (!section) {
             section =
                 mu_doc_add(mu_doc_edit(edit->doc, configuration), "nodes");
         }
-        added = mu_doc_add(mu_doc_edit(edit->doc, section), "node");
-        mu_doc_set(added, "id",
-                   mu_text_make(&edit->tool->arena, "%lld",
-                                (long long)mu_field_number(node, "id")));
-        mu_doc_set(added, "uname", name);
+        mu_xml_add(mu_doc_edit(edit->doc, section), "node",
+                   MU_XML_PAIRS("id",
+                                mu_text_make(&edit->tool->arena, "%lld",
+                                             (long long)mu_field_number(node, "id")),
+                                "uname", name));
         is_changed = true;
     }
     if (is_changed) {
-        mu_text_buffer_init(&text, &edit->tool->arena);
-        mu_doc_write_file(edit->doc, &text);
-        edit->before = text.data;
-        edit->before_size = text.length;
+        baseline_reset(edit);
     }
 }
 
@@ -152,8 +156,7 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     tool->is_status_hidden = mu_field_is_true(result, "status_hidden");
     edit->in_force = in_force_find(json_object_get(result, "configuration"),
                                    mu_cib_edit_before(edit));
-    if (mu_doc_parse(span_of(edit->before, edit->before_size), &edit->doc,
-                     &err)) {
+    if (mu_doc_parse(mu_tool_span(edit->before, edit->before_size), &edit->doc, &err)) {
         json_decref(result);
         return mu_tool_fail_errbuf(tool, "the configuration from musterd",
                                    &err);
@@ -186,24 +189,18 @@ take_configuration(struct mu_cib_edit *edit, const char *text, size_t size)
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
     const struct mu_doc_element *new;
     struct mu_errbuf err = {0};
-    struct mu_text_buffer whole;
     struct mu_doc *doc;
 
-    if (mu_doc_parse(span_of(text, size), &doc, &err)) {
+    if (mu_doc_parse(mu_tool_span(text, size), &doc, &err)) {
         mu_cib_edit_close(edit);
         return mu_tool_fail_errbuf(edit->tool, "the uncommitted changes", &err);
     }
     new = mu_doc_first_named(mu_doc_root(doc), "configuration");
     if (old && new) {
-        mu_doc_insert_before(mu_doc_edit(edit->doc, old),
-                             mu_doc_make_copy(edit->doc, new));
-        mu_doc_remove(mu_doc_edit(edit->doc, old));
+        mu_xml_replace(edit->doc, old, new);
     }
     mu_doc_free(doc);
-    mu_text_buffer_init(&whole, &edit->tool->arena);
-    mu_doc_write_file(edit->doc, &whole);
-    edit->before = whole.data;
-    edit->before_size = whole.length;
+    baseline_reset(edit);
     return MU_TOOL_OK;
 }
 
@@ -226,7 +223,7 @@ open_draft(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     edit->before = draft.now;
     edit->before_size = draft.now_size;
     edit->base = draft.base;
-    return mu_doc_parse(span_of(draft.now, draft.now_size), &edit->doc, &err)
+    return mu_doc_parse(mu_tool_span(draft.now, draft.now_size), &edit->doc, &err)
                ? mu_tool_fail_errbuf(tool, "the uncommitted changes", &err)
                : MU_TOOL_OK;
 }
@@ -354,34 +351,17 @@ mu_cib_edit_keep_nodes(struct mu_cib_edit *edit)
 {
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
-    const struct mu_doc_element *to =
-        configuration ? mu_doc_first_named(configuration, "nodes") : NULL;
-    const struct mu_doc_element *from;
+    const struct mu_doc_element *to = mu_doc_first_named(configuration, "nodes");
     struct mu_doc *before;
 
     if (!to || mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return;
     }
-    from = mu_doc_first_named(mu_doc_root(before), "configuration");
-    from = from ? mu_doc_first_named(from, "nodes") : NULL;
-    from = from ? mu_doc_first_named(from, "node") : NULL;
-    for (; from; from = mu_doc_next_named(from, "node")) {
+    mu_xml_foreach_named(from, mu_cib_request_section(before, "nodes"), "node") {
         const char *id = mu_doc_get(from, "id");
-        const char *name = mu_doc_get(from, "uname");
-        const struct mu_doc_element *one = mu_doc_first_named(to, "node");
 
-        while (one && name && mu_doc_get(one, "uname") &&
-               strcmp(mu_doc_get(one, "uname"), name) != 0) {
-            one = mu_doc_next_named(one, "node");
-        }
-        if (id && !one && !mu_doc_find(to, id)) {
-            struct mu_doc_element *added =
-                mu_doc_add(mu_doc_edit(edit->doc, to), "node");
-
-            for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
-                mu_doc_set(added, mu_doc_attribute_name(from, i),
-                           mu_doc_attribute_value(from, i));
-            }
+        if (id && !is_listed(to, mu_doc_get(from, "uname")) && !mu_doc_find(to, id)) {
+            mu_xml_copy_attributes(mu_doc_add(mu_doc_edit(edit->doc, to), "node"), from);
         }
     }
     mu_doc_free(before);
@@ -390,7 +370,7 @@ mu_cib_edit_keep_nodes(struct mu_cib_edit *edit)
 struct mu_span
 mu_cib_edit_before(const struct mu_cib_edit *edit)
 {
-    return span_of(edit->before, edit->before_size);
+    return mu_tool_span(edit->before, edit->before_size);
 }
 
 struct mu_span
@@ -400,25 +380,16 @@ mu_cib_edit_after(const struct mu_cib_edit *edit)
 
     mu_text_buffer_init(&after, &edit->tool->arena);
     mu_doc_write_pretty(mu_doc_root(edit->doc), 0, &after);
-    return span_of(after.data, after.length);
+    return mu_tool_span(after.data, after.length);
 }
 
 static unsigned
 count_nodes(const struct mu_doc *doc, bool is_members_only)
 {
-    const struct mu_doc_element *configuration =
-        mu_doc_is(mu_doc_root(doc), "configuration")
-            ? mu_doc_root(doc)
-            : mu_doc_first_named(mu_doc_root(doc), "configuration");
-    const struct mu_doc_element *node =
-        configuration ? mu_doc_first_named(configuration, "nodes") : NULL;
     unsigned count = 0;
 
-    node = node ? mu_doc_first_named(node, "node") : NULL;
-    for (; node; node = mu_doc_next_named(node, "node")) {
-        const char *type = mu_doc_get(node, "type");
-
-        count += !is_members_only || !type || strcmp(type, "remote") != 0;
+    mu_xml_foreach_named(node, mu_cib_request_section(doc, "nodes"), "node") {
+        count += !is_members_only || !mu_xml_has(node, "type", "remote");
     }
     return count;
 }
@@ -429,15 +400,10 @@ check_nodes_count(struct mu_cib_edit *edit, bool is_members_only)
 {
     unsigned limit = is_members_only ? MU_MEMBERS_COUNT_MAX : MU_NODES_COUNT_MAX;
     unsigned count = count_nodes(edit->doc, is_members_only);
-    unsigned count_before;
-    struct mu_doc *doc;
+    MU_XML_AUTO struct mu_doc *before =
+        count > limit ? mu_xml_parse(mu_cib_edit_before(edit)) : NULL;
 
-    if (count <= limit || mu_doc_parse(mu_cib_edit_before(edit), &doc, NULL)) {
-        return MU_TOOL_OK;
-    }
-    count_before = count_nodes(doc, is_members_only);
-    mu_doc_free(doc);
-    if (count <= count_before) {
+    if (!before || count <= count_nodes(before, is_members_only)) {
         return MU_TOOL_OK;
     }
     return mu_tool_fail(edit->tool,
@@ -458,7 +424,7 @@ check_limits(struct mu_cib_edit *edit)
 
     mu_text_buffer_init(&text, &edit->tool->arena);
     mu_doc_write_file(edit->doc, &text);
-    if (mu_doc_parse(span_of(text.data, text.length), &doc, &err)) {
+    if (mu_doc_parse(mu_tool_span(text.data, text.length), &doc, &err)) {
         return mu_tool_fail(edit->tool,
                             "invalid configuration: %s; nothing "
                             "was changed",
@@ -477,8 +443,7 @@ commit_draft(struct mu_cib_edit *edit)
     int code = MU_TOOL_OK;
 
     if (!mu_draft_is_open(tool, tool->draft)) {
-        code = mu_draft_begin(tool, tool->draft,
-                              span_of(edit->before, edit->before_size),
+        code = mu_draft_begin(tool, tool->draft, mu_tool_span(edit->before, edit->before_size),
                               edit->base);
     }
     if (!code && edit->is_whole) {
@@ -486,9 +451,7 @@ commit_draft(struct mu_cib_edit *edit)
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_file(edit->doc, &text);
-    return code ? code
-                : mu_draft_write(tool, tool->draft,
-                                 span_of(text.data, text.length));
+    return code ? code : mu_draft_write(tool, tool->draft, mu_tool_span(text.data, text.length));
 }
 
 static int
@@ -614,14 +577,11 @@ change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_
 static struct mu_span
 configuration_write(const struct mu_cib_edit *edit)
 {
-    const struct mu_doc_element *root = mu_doc_root(edit->doc);
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &edit->tool->arena);
-    mu_doc_write_pretty(
-        mu_doc_is(root, "configuration") ? root : mu_doc_first_named(root, "configuration"), 1,
-        &text);
-    return span_of(text.data, text.length);
+    mu_doc_write_pretty(mu_cib_request_section(edit->doc, "configuration"), 1, &text);
+    return mu_tool_span(text.data, text.length);
 }
 
 static int
@@ -688,7 +648,7 @@ mu_cib_edit_report_unchanged(const struct mu_cib_edit *edit)
 
     mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
     if (!tool->file && !tool->draft && !tool->is_peer &&
-        mu_text_equal_or_null(mu_doc_get(mu_doc_root(edit->doc), "have-quorum"), "0")) {
+        mu_xml_has(mu_doc_root(edit->doc), "have-quorum", "0")) {
         mu_tool_warn(tool, "this node has no quorum, so the cluster might have a newer "
                            "configuration; repeat the command on a node that has quorum");
     }
@@ -744,14 +704,8 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
 bool
 mu_cib_edit_has_changed(const struct mu_cib_edit *edit)
 {
-    struct mu_doc *before;
-    bool is_different;
+    MU_XML_AUTO struct mu_doc *before = mu_xml_parse(mu_cib_edit_before(edit));
 
-    if (mu_doc_parse(span_of(edit->before, edit->before_size), &before, NULL)) {
-        return true;
-    }
-    is_different = !mu_digest_is_equal(mu_doc_digest(mu_doc_root(before)),
-                                       mu_doc_digest(mu_doc_root(edit->doc)));
-    mu_doc_free(before);
-    return is_different;
+    return !before || !mu_digest_is_equal(mu_doc_digest(mu_doc_root(before)),
+                                          mu_doc_digest(mu_doc_root(edit->doc)));
 }

@@ -2,6 +2,7 @@
 #include "tools/common/config/cib_facts.h"
 
 #include "model/cib_request.h"
+#include "tools/common/config/xml.h"
 
 #define SET    "cluster_property_set"
 #define SET_ID "cib-bootstrap-options"
@@ -13,10 +14,8 @@ fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section,
     const char *id = mu_text_make(&edit->tool->arena, SET_ID "-%s", name);
     struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
     struct mu_doc_element *added;
-    struct mu_doc_element *pair;
 
-    for (const struct mu_doc_element *one = mu_doc_first(section); one;
-         one = mu_doc_next(one)) {
+    mu_xml_foreach(one, section) {
         if (mu_doc_first_with(one, "nvpair", "name", name) ||
             mu_doc_find(one, id)) {
             return;
@@ -28,11 +27,8 @@ fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section,
         mu_doc_set(set, "id", SET_ID);
         mu_doc_set(added, "id", SET_ID);
     }
-    pair = mu_doc_add(set, "nvpair");
-    mu_doc_set(pair, "id", id);
-    mu_doc_set(pair, "name", name);
-    mu_doc_set(pair, "value", value);
-    mu_doc_append(added, mu_doc_make_copy(edit->facts, pair));
+    mu_xml_add_nvpair(set, id, name, value);
+    mu_xml_add_nvpair(added, id, name, value);
 }
 
 static struct mu_doc_element *
@@ -62,15 +58,12 @@ void
 mu_cib_facts_remove(struct mu_cib_edit *edit)
 {
     struct mu_doc_element *section = edit->facts ? section_of(edit) : NULL;
-    struct mu_doc_element *set =
-        section ? mu_doc_first_with(section, SET, "id", SET_ID) : NULL;
+    struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
 
     if (!set) {
         return;
     }
-    for (const struct mu_doc_element *fact =
-             mu_doc_first(mu_doc_root(edit->facts));
-         fact; fact = mu_doc_next(fact)) {
+    mu_xml_foreach(fact, mu_doc_root(edit->facts)) {
         const struct mu_doc_element *pair = mu_cib_request_victim(set, fact);
 
         if (pair) {

@@ -14,6 +14,7 @@
 #include "model/config.h"
 #include "sys/nss.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 
 const char *
 mu_cib_file_text(int code)
@@ -149,8 +150,7 @@ mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc)
     if (mu_tool_read_text(tool, tool->file, &text, &size)) {
         return MU_CIB_FILE_INVALID;
     }
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, size},
-                     ret_doc, &err)) {
+    if (mu_doc_parse(mu_tool_span(text, size), ret_doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, tool->file, &err);
         return MU_CIB_FILE_INVALID;
     }
@@ -215,20 +215,18 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to,
         const char *value = mu_doc_attribute_value(edited, i);
 
         /* An earlier commit may have advanced the version in 'to'. */
-        if (!seen || !mu_text_equal_or_null(mu_doc_get(seen, name), value)) {
+        if (!seen || !mu_xml_has(seen, name, value)) {
             mu_doc_set(to, name, value);
         }
     }
-    for (const struct mu_doc_element *one = seen ? mu_doc_first(seen) : NULL;
-         one; one = mu_doc_next(one)) {
+    mu_xml_foreach(one, seen) {
         const struct mu_doc_element *own = mu_doc_match_twin(to, one);
 
         if (own && !mu_doc_match_twin(edited, one)) {
             mu_doc_remove(mu_doc_edit(doc, own));
         }
     }
-    for (const struct mu_doc_element *one = mu_doc_first(edited); one;
-         one = mu_doc_next(one)) {
+    mu_xml_foreach(one, edited) {
         struct mu_doc_element *own =
             mu_doc_edit(doc, mu_doc_match_twin(to, one));
 
@@ -332,9 +330,7 @@ file_write(struct mu_tool *tool, const struct mu_doc *doc)
     struct mu_doc *readable;
     int error;
 
-    if (mu_doc_parse(
-            (struct mu_span){(const unsigned char *)text, strlen(text)},
-            &readable, &err)) {
+    if (mu_doc_parse(mu_tool_span(text, strlen(text)), &readable, &err)) {
         return mu_tool_fail(tool,
                             "invalid configuration: %s; nothing was "
                             "changed",

@@ -94,9 +94,7 @@ mu_draft_begin(struct mu_tool *tool, const char *folder, struct mu_span before,
         return mu_error_file(tool, "create directory", folder, -errno);
     }
     marks_remove(tool, folder);
-    code =
-        write_one(tool, path_of(tool, folder, "base"),
-                  (struct mu_span){(const unsigned char *)name, strlen(name)});
+    code = write_one(tool, path_of(tool, folder, "base"), mu_tool_span(name, strlen(name)));
     if (!code) {
         code = write_one(tool, path_of(tool, folder, "before.xml"), before);
     }
@@ -113,8 +111,7 @@ mu_draft_write(struct mu_tool *tool, const char *folder, struct mu_span now)
 int
 mu_draft_mark(struct mu_tool *tool, const char *directory, enum mu_draft_mark mark)
 {
-    return write_one(tool, mark_path(tool, directory, mark),
-                     (struct mu_span){(const unsigned char *)"", 0});
+    return write_one(tool, mark_path(tool, directory, mark), mu_tool_span("", 0));
 }
 
 void

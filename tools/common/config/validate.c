@@ -11,6 +11,7 @@
 #include "sys/zone.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/diagnostic.h"
+#include "tools/common/config/xml.h"
 
 enum { WARNINGS_COUNT_MAX = 20 };
 
@@ -179,19 +180,6 @@ mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
     warn_new(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before, after);
 }
 
-static bool
-has_schedule(const struct mu_doc *doc)
-{
-    const struct mu_doc_element *top = mu_doc_root(doc);
-
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
-        if (mu_text_equal_or_null(mu_doc_get(one, "type"), "schedule")) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct mu_diagnostic
 mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
                                 const struct mu_doc *after)
@@ -203,7 +191,7 @@ mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
     const struct mu_config *config;
     struct mu_doc *doc = NULL;
 
-    if (!has_schedule(after) ||
+    if (!mu_xml_search(mu_doc_root(after), NULL, "type", "schedule") ||
         mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
         mu_schedule_config_check_change(&reader, config, NULL) == 0) {
         return (struct mu_diagnostic){0};

@@ -13,6 +13,7 @@
 #include "model/acl.h"
 #include "model/acl_tell.h"
 #include "sys/nss.h"
+#include "tools/common/config/xml.h"
 
 typedef MU_VEC(const char *) name_list;
 
@@ -41,14 +42,13 @@ find_user(struct mu_arena *arena, const char *name, struct mu_acl_user *ret_user
 struct mu_acl_accounts
 mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
 {
-    const struct mu_doc_element *root = mu_doc_root(cib);
     MU_VEC(struct mu_acl_account) accounts = {0};
     struct mu_acl_user user;
     struct mu_index seen;
     name_list names = {0};
 
     mu_index_init(&seen, arena);
-    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+    mu_xml_walk(one, mu_doc_root(cib)) {
         if (mu_acl_tell_user(one, &user) && *user.name) {
             *mu_vec_add(arena, &names) = user.name;
         }

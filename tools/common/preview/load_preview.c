@@ -8,15 +8,14 @@
 #include "show/loads.h"
 #include "tools/common/client/admission.h"
 #include "tools/common/client/client.h"
+#include "tools/common/config/xml.h"
 #include "whatif/balance_auto.h"
 #include "whatif/inject.h"
 
 static void
 uses_find(const struct mu_doc *cib, bool ret_is_used[static MU_LOAD_LEVELS_COUNT])
 {
-    const struct mu_doc_element *top = mu_doc_root(cib);
-
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+    mu_xml_walk(one, mu_doc_root(cib)) {
         const char *name = mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute")
                            : mu_doc_is(one, "rule")     ? mu_doc_get(one, "score-attribute")
                                                         : NULL;

@@ -11,6 +11,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/preview/forecast.h"
 #include "tools/common/preview/request_preview.h"
 #include "whatif/inject.h"
@@ -157,15 +158,8 @@ is_told(const struct mu_tool *tool)
 static bool
 has_promotable(const struct mu_doc *doc)
 {
-    const struct mu_doc_element *one = mu_doc_root(doc);
-
-    for (; one; one = mu_doc_walk(one, mu_doc_root(doc))) {
-        if (mu_doc_is(one, "master") ||
-            mu_text_equal_or_null(mu_doc_get(one, "name"), "promotable")) {
-            return true;
-        }
-    }
-    return false;
+    return mu_xml_search(mu_doc_root(doc), "master", NULL, NULL) ||
+           mu_xml_search(mu_doc_root(doc), NULL, "name", "promotable");
 }
 
 int

@@ -10,6 +10,7 @@
 #include "doc/doc_stream.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "model/cib_request.h"
 #include "model/names.h"
 #include "model/override.h"
 #include "tools/common/config/read_cib.h"
@@ -20,6 +21,7 @@
 #include "tools/common/cli/scrub.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/client/snapshot.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/preview/audit_run.h"
 #include "tools/common/preview/lease_preview.h"
 #include "tools/common/preview/load_preview.h"
@@ -79,23 +81,10 @@ read_configuration(struct mu_tool *tool, struct mu_span xml,
                : MU_TOOL_OK;
 }
 
-/* Null where there is none. */
-static const struct mu_doc_element *
-section_of(const struct mu_doc *doc, const char *name)
-{
-    const struct mu_doc_element *configuration = mu_doc_root(doc);
-
-    if (mu_doc_is(configuration, "cib")) {
-        configuration = mu_doc_first_named(configuration, "configuration");
-    }
-    return configuration ? mu_doc_first_named(configuration, name) : NULL;
-}
-
 static bool
 has_reference(const struct mu_doc_element *top)
 {
-    for (const struct mu_doc_element *one = top; one;
-         one = mu_doc_walk(one, top)) {
+    mu_xml_walk(one, top) {
         if (mu_doc_get(one, "id-ref")) {
             return true;
         }
@@ -109,8 +98,8 @@ static void
 forget_equal(struct mu_tool *tool, struct mu_doc *old, struct mu_doc *new,
              const char *section)
 {
-    const struct mu_doc_element *from = section_of(old, section);
-    const struct mu_doc_element *to = section_of(new, section);
+    const struct mu_doc_element *from = mu_cib_request_section(old, section);
+    const struct mu_doc_element *to = mu_cib_request_section(new, section);
     MU_VEC(const struct mu_doc_element *) ones = {0};
     const struct mu_doc_element *next;
     struct mu_index ids;

@@ -132,9 +132,7 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
         if (code) {
             return code;
         }
-        return make(tool, tool->file,
-                    (struct mu_span){(const unsigned char *)text, size},
-                    &origin, classic);
+        return make(tool, tool->file, mu_tool_span(text, size), &origin, classic);
     }
     code = mu_client_ask(tool, json_pack("{s:s}", "request", "cib"), &answer);
     if (code) {
@@ -152,9 +150,7 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
     origin.is_live = true;
     origin.fencing = json_object_get(answer, "fencing");
     code = make(tool, "the reply from musterd",
-                (struct mu_span){(const unsigned char *)json_string_value(xml),
-                                 json_string_length(xml)},
-                &origin, classic);
+                mu_tool_span(json_string_value(xml), json_string_length(xml)), &origin, classic);
     if (code) {
         json_decref(answer);
         return code;

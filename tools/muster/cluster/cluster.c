@@ -11,6 +11,7 @@
 #include "tools/common/client/live.h"
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/status/muster_status.h"
 #include "tools/common/status/self_fencing_text.h"
 #include "tools/common/status/status_fold.h"
@@ -141,12 +142,11 @@ ticket_print(struct mu_tool *tool, const struct mu_doc_element *element)
 {
     const char *granted = mu_doc_get(element, "last-granted");
     struct mu_pair expires = {"expires", mu_doc_get(element, "expires")};
-    struct mu_status_ticket ticket = {
-        .id = mu_doc_get(element, "id"),
-        .is_granted = mu_text_equal_or_null(mu_doc_get(element, "granted"), "true"),
-        .is_standby = mu_text_equal_or_null(mu_doc_get(element, "standby"), "true"),
-        .attributes = &expires,
-        .attributes_count = expires.value ? 1 : 0};
+    struct mu_status_ticket ticket = {.id = mu_doc_get(element, "id"),
+                                      .is_granted = mu_xml_has(element, "granted", "true"),
+                                      .is_standby = mu_xml_has(element, "standby", "true"),
+                                      .attributes = &expires,
+                                      .attributes_count = expires.value ? 1 : 0};
     char end[MU_TIME_SIZE] = "";
     const char *lease = ticket.is_granted && expires.value ? ", no lease" : "";
 
@@ -209,10 +209,9 @@ warn_of_booth(struct mu_tool *tool, const char *ticket)
     if (code) {
         return code;
     }
-    for (const struct mu_doc_element *one = mu_doc_root(edit.doc); one;
-         one = mu_doc_walk(one, mu_doc_root(edit.doc))) {
+    mu_xml_walk(one, mu_doc_root(edit.doc)) {
         if (mu_doc_is(one, "ticket_state") && mu_doc_get(one, "owner") &&
-            mu_text_equal_or_null(mu_doc_get(one, "id"), ticket)) {
+            mu_xml_has(one, "id", ticket)) {
             mu_tool_warn(tool,
                          "ticket \"%s\" is managed by booth, which this grant bypasses; run "
                          "\"booth list\", and revoke the ticket here if another site has it",

@@ -55,12 +55,6 @@ look_at_live(struct mu_tool *tool)
     tool->file = tool->live;
 }
 
-static struct mu_span
-span_of(const char *text, size_t size)
-{
-    return (struct mu_span){(const unsigned char *)text, size};
-}
-
 /* Lets the copy in 'folder' begin with what 'tool' looks at. */
 static int
 begin_as_live(struct mu_tool *tool, const char *folder, bool has_status)
@@ -69,8 +63,7 @@ begin_as_live(struct mu_tool *tool, const char *folder, bool has_status)
     int code = mu_cib_edit_open(tool, has_status, &edit);
 
     if (!code) {
-        code = mu_draft_begin(
-            tool, folder, span_of(edit.before, edit.before_size), edit.base);
+        code = mu_draft_begin(tool, folder, mu_tool_span(edit.before, edit.before_size), edit.base);
         mu_cib_edit_close(&edit);
     }
     return code;
@@ -93,8 +86,8 @@ begin(struct mu_tool *tool, const struct start *start)
                             start->name);
     }
     if (start->is_empty) {
-        return mu_draft_begin(tool, folder, span_of(mu_cib_edit_empty, strlen(mu_cib_edit_empty)),
-                              NULL);
+        return mu_draft_begin(tool, folder,
+                              mu_tool_span(mu_cib_edit_empty, strlen(mu_cib_edit_empty)), NULL);
     }
     return begin_as_live(tool, folder, start->has_status);
 }
@@ -199,8 +192,8 @@ mu_muster_cib_diff(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    code = mu_json_result_diff(tool, span_of(edit.before, edit.before_size),
-                               span_of(draft.now, draft.now_size));
+    code = mu_json_result_diff(tool, mu_tool_span(edit.before, edit.before_size),
+                               mu_tool_span(draft.now, draft.now_size));
     mu_cib_edit_close(&edit);
     return code;
 }

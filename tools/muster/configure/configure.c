@@ -25,6 +25,7 @@
 #include "tools/common/config/begin.h"
 #include "tools/common/config/cib_facts.h"
 #include "tools/common/config/validate.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/host/accounts.h"
 #include "tools/muster/cli/json_result.h"
 #include "tools/muster/commands.h"
@@ -48,10 +49,7 @@ struct load {
 static void
 nodes_index(const struct mu_doc *doc, struct mu_index *names)
 {
-    const struct mu_doc_element *root = mu_doc_root(doc);
-
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    mu_xml_walk(one, mu_doc_root(doc)) {
         if (mu_doc_is(one, "node") && mu_doc_get(one, "uname")) {
             (void)mu_index_add(names, mu_doc_get(one, "uname"), 0);
         }
@@ -63,7 +61,6 @@ nodes_index(const struct mu_doc *doc, struct mu_index *names)
 static void
 warn_of_nodes(const struct mu_cib_edit *edit)
 {
-    const struct mu_doc_element *root = mu_doc_root(edit->doc);
     struct mu_index names;
     struct mu_doc *before;
 
@@ -73,14 +70,11 @@ warn_of_nodes(const struct mu_cib_edit *edit)
     }
     mu_index_init(&names, &edit->tool->arena);
     nodes_index(before, &names);
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    mu_xml_walk(one, mu_doc_root(edit->doc)) {
         const char *name =
             mu_doc_is(one, "node") ? mu_doc_get(one, "uname") : NULL;
-        const char *type = name ? mu_doc_get(one, "type") : NULL;
 
-        if (name && !(type && strcmp(type, "remote") == 0) &&
-            mu_index_add(&names, name, 0)) {
+        if (name && !mu_xml_has(one, "type", "remote") && mu_index_add(&names, name, 0)) {
             mu_tool_warn(edit->tool,
                          "node \"%s\" is not a member of this cluster; the "
                          "settings for this node name have no effect until "
@@ -355,14 +349,12 @@ file_open(struct mu_tool *tool, char *path, struct mu_cib_edit *edit)
         return code ? code : mu_cib_edit_open(tool, false, edit);
     }
     *edit = (struct mu_cib_edit){.tool = tool};
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)mu_cib_edit_empty,
-                                      strlen(mu_cib_edit_empty)},
-                     &edit->doc, &err)) {
+    if (mu_doc_parse(mu_tool_span(mu_cib_edit_empty, strlen(mu_cib_edit_empty)), &edit->doc,
+                     &err)) {
         return mu_tool_fail_errbuf(tool, path, &err);
     }
     mu_report_init(&report, &tool->arena);
-    code = mu_crm_apply(edit->doc, (struct mu_span){(const unsigned char *)text, size},
-                        &options, &report);
+    code = mu_crm_apply(edit->doc, mu_tool_span(text, size), &options, &report);
     mu_diagnostic_report(tool, path, text, &report, code != 0);
     if (code) {
         mu_cib_edit_close(edit);
@@ -448,18 +440,6 @@ mu_muster_configure_verify(struct mu_tool *tool, int argc, char **argv)
     return code;
 }
 
-static bool
-has_resource(const struct mu_doc *doc)
-{
-    const struct mu_doc_element *root = mu_doc_root(doc);
-    const struct mu_doc_element *one = root;
-
-    while (one && !mu_doc_is(one, "primitive")) {
-        one = mu_doc_walk(one, root);
-    }
-    return one != NULL;
-}
-
 /* A text that holds something, but nothing that runs, may be a part of what was
  * to be saved. */
 static void
@@ -467,11 +447,11 @@ warn_of_loss(const struct mu_cib_edit *edit, const char *thing)
 {
     struct mu_doc *before;
 
-    if (has_resource(edit->doc) ||
+    if (mu_xml_search(mu_doc_root(edit->doc), "primitive", NULL, NULL) ||
         mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return;
     }
-    if (has_resource(before)) {
+    if (mu_xml_search(mu_doc_root(before), "primitive", NULL, NULL)) {
         mu_tool_warn(edit->tool, "%s: this removes all existing resources",
                      thing);
     }
@@ -522,8 +502,7 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
         mu_cib_edit_keep_nodes(edit);
     }
     if (!code) {
-        code = mu_declare_limit_file(edit, (struct mu_span){(const unsigned char *)text, size},
-                                     strcmp(mode, "update") != 0);
+        code = mu_declare_limit_file(edit, mu_tool_span(text, size), strcmp(mode, "update") != 0);
     }
     if (!code) {
         mu_muster_configure_warn(edit);
@@ -535,11 +514,8 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
 void
 mu_muster_configure_warn_of(const struct mu_cib_edit *edit, const char *name)
 {
-    struct mu_doc *before = NULL;
+    struct mu_doc *before = mu_xml_parse(mu_cib_edit_before(edit));
 
-    if (mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
-        before = NULL;
-    }
     mu_validate_warn_new(edit->tool, name, before, edit->doc);
     mu_accounts_warn_new(edit->tool, mu_cib_edit_before(edit), edit->doc);
     mu_doc_free(before);
@@ -603,9 +579,7 @@ mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
     int error;
 
     mu_report_init(&report, &tool->arena);
-    error = mu_crm_apply(edit->doc,
-                         (struct mu_span){(const unsigned char *)text, size},
-                         options, &report);
+    error = mu_crm_apply(edit->doc, mu_tool_span(text, size), options, &report);
     mu_diagnostic_report(tool, thing, text, &report, error != 0);
     if (error) {
         return MU_TOOL_FAILED;

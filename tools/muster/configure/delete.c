@@ -12,6 +12,7 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/live.h"
+#include "tools/common/config/xml.h"
 #include "tools/muster/commands.h"
 
 enum { STOP_WAIT_MS = 600000, IDS_COUNT_MAX = 128, NAMES_COUNT_MAX = 5 };
@@ -217,10 +218,8 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
 static bool
 is_service(const struct mu_doc_element *element)
 {
-    const char *class = mu_doc_get(element, "class");
-
     return mu_doc_is(element, "primitive") && mu_doc_get(element, "id") &&
-           !(class && strcmp(class, "stonith") == 0);
+           !mu_xml_has(element, "class", "stonith");
 }
 
 /* Returns the next service behind 'element', or null. */

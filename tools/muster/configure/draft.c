@@ -12,6 +12,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/config/draft.h"
 #include "tools/common/config/validate.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/preview/preview.h"
 #include "tools/muster/cli/json_result.h"
 #include "tools/muster/commands.h"
@@ -50,12 +51,6 @@ mu_muster_draft_commit(struct mu_tool *tool, int argc, char **argv)
     return code;
 }
 
-static struct mu_span
-span_of(const char *text, size_t size)
-{
-    return (struct mu_span){(const unsigned char *)text, size};
-}
-
 /* "commit" says nothing to those who read the log: the objects do. */
 static void
 line_make(struct mu_tool *tool, const struct mu_draft *draft)
@@ -65,8 +60,8 @@ line_make(struct mu_tool *tool, const struct mu_draft *draft)
     const json_t *one;
     size_t i;
 
-    if (mu_preview_diff_json(tool, span_of(draft->before, draft->before_size),
-                             span_of(draft->now, draft->now_size), &objects)) {
+    if (mu_preview_diff_json(tool, mu_tool_span(draft->before, draft->before_size),
+                             mu_tool_span(draft->now, draft->now_size), &objects)) {
         return;
     }
     mu_text_buffer_init(&text, &tool->arena);
@@ -98,10 +93,9 @@ change(struct mu_cib_edit *edit, void *context)
     int code = MU_TOOL_OK;
 
     mu_report_init(&report, &tool->arena);
-    if (mu_doc_parse(span_of(merge->draft->before, merge->draft->before_size),
-                     &before, NULL) ||
-        mu_doc_parse(span_of(merge->draft->now, merge->draft->now_size), &after,
-                     NULL)) {
+    if (mu_doc_parse(mu_tool_span(merge->draft->before, merge->draft->before_size), &before,
+                     NULL) ||
+        mu_doc_parse(mu_tool_span(merge->draft->now, merge->draft->now_size), &after, NULL)) {
         code = mu_tool_fail(tool, "cannot read the uncommitted changes; run "
                                   "\"refresh\" to discard them");
     } else {
@@ -185,9 +179,8 @@ mu_muster_draft_diff(struct mu_tool *tool, int argc, char **argv)
     }
     return code || !is_open
                ? code
-               : mu_json_result_diff(tool,
-                                     span_of(draft.before, draft.before_size),
-                                     span_of(draft.now, draft.now_size));
+               : mu_json_result_diff(tool, mu_tool_span(draft.before, draft.before_size),
+                                     mu_tool_span(draft.now, draft.now_size));
 }
 
 /* Returns the objects that are new or differ, ended by null. */
@@ -199,15 +192,13 @@ changed_names(struct mu_tool *tool, const struct mu_draft *draft)
     struct mu_doc *now = NULL;
     const struct mu_doc_element *section = NULL;
 
-    if (mu_doc_parse(span_of(draft->before, draft->before_size), &before,
-                     NULL) == 0 &&
-        mu_doc_parse(span_of(draft->now, draft->now_size), &now, NULL) == 0) {
+    if (mu_doc_parse(mu_tool_span(draft->before, draft->before_size), &before, NULL) == 0 &&
+        mu_doc_parse(mu_tool_span(draft->now, draft->now_size), &now, NULL) == 0) {
         section =
             mu_doc_first(mu_doc_first_named(mu_doc_root(now), "configuration"));
     }
     for (; section; section = mu_doc_next(section)) {
-        for (const struct mu_doc_element *one = mu_doc_first(section); one;
-             one = mu_doc_next(one)) {
+        mu_xml_foreach(one, section) {
             const char *id = mu_doc_get(one, "id");
             const char *uname = mu_doc_get(one, "uname");
             const struct mu_doc_element *old =

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/muster/cli/json_result.h"
 #include "tools/muster/commands.h"
 
@@ -58,8 +59,7 @@ write_resource(const struct mu_doc_element *resource, unsigned depth,
                        "label=\"\"];\n",
                        (int)depth * 2, "", id, (int)depth * 2 + 2, "",
                        mu_doc_name(resource), id, (int)depth * 2 + 2, "", id);
-    for (const struct mu_doc_element *one = mu_doc_first(resource); one;
-         one = mu_doc_next(one)) {
+    mu_xml_foreach(one, resource) {
         if (!mu_doc_is(one, "primitive") && !mu_doc_is(one, "group")) {
             continue;
         }
@@ -78,14 +78,10 @@ static void
 write_sets(const struct mu_doc_element *one, const char *style,
            struct mu_text_buffer *text)
 {
-    const struct mu_doc_element *set = mu_doc_first_named(one, "resource_set");
     const char *before = NULL;
 
-    for (; set; set = mu_doc_next_named(set, "resource_set")) {
-        const struct mu_doc_element *member =
-            mu_doc_first_named(set, "resource_ref");
-
-        for (; member; member = mu_doc_next_named(member, "resource_ref")) {
+    mu_xml_foreach_named(set, one, "resource_set") {
+        mu_xml_foreach_named(member, set, "resource_ref") {
             if (before) {
                 write_edge(before, mu_doc_get(member, "id"), style, text);
             }
@@ -134,21 +130,16 @@ write_graph(const struct mu_doc *cib, struct mu_text_buffer *text)
 {
     const struct mu_doc_element *top =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
-    const struct mu_doc_element *section =
-        top ? mu_doc_first_named(top, "resources") : NULL;
-    const struct mu_doc_element *one = section ? mu_doc_first(section) : NULL;
 
     mu_text_buffer_add(text, "digraph configuration {\n"
                              "  compound=true;\n"
                              "  node [shape=box, style=rounded];\n");
-    for (; one; one = mu_doc_next(one)) {
+    mu_xml_foreach(one, mu_doc_first_named(top, "resources")) {
         if (!mu_doc_is(one, "template")) {
             write_resource(one, 1, text);
         }
     }
-    section = top ? mu_doc_first_named(top, "constraints") : NULL;
-    one = section ? mu_doc_first(section) : NULL;
-    for (; one; one = mu_doc_next(one)) {
+    mu_xml_foreach(one, mu_doc_first_named(top, "constraints")) {
         write_constraint(one, text);
     }
     mu_text_buffer_add(text, "}\n");

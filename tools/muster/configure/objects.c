@@ -14,6 +14,7 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/muster/cli/json_result.h"
 #include "tools/muster/commands.h"
 
@@ -37,7 +38,7 @@ static const struct mu_doc_element *
 agent_source(const struct mu_doc *cib, const char *id)
 {
     const struct mu_doc_element *one = mu_doc_find(mu_doc_root(cib), id);
-    const char *template = one ? mu_doc_get(one, "template") : NULL;
+    const char *template = mu_doc_get(one, "template");
 
     return template ? mu_doc_find(mu_doc_root(cib), template) : one;
 }
@@ -201,18 +202,10 @@ property_get(const struct mu_doc *cib, const char *name)
 {
     const struct mu_doc_element *top =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
-    const struct mu_doc_element *section =
-        top ? mu_doc_first_named(top, "crm_config") : NULL;
 
-    for (const struct mu_doc_element *one = section; one;
-         one = mu_doc_walk(one, section)) {
-        const char *found = mu_doc_get(one, "name");
-
-        if (mu_doc_is(one, "nvpair") && found && strcmp(found, name) == 0) {
-            return mu_doc_get(one, "value");
-        }
-    }
-    return NULL;
+    return mu_doc_get(mu_xml_search(mu_doc_first_named(top, "crm_config"),
+                                    "nvpair", "name", name),
+                      "value");
 }
 
 static int
@@ -287,24 +280,6 @@ free_id(struct mu_cib_edit *edit, const char *base)
     return id;
 }
 
-/* Returns a parameter of a primitive in a set without a rule, or null. */
-static const struct mu_doc_element *
-param_find(const struct mu_doc_element *primitive, const char *name)
-{
-    const struct mu_doc_element *set =
-        mu_doc_first_named(primitive, "instance_attributes");
-
-    for (; set; set = mu_doc_next_named(set, "instance_attributes")) {
-        const struct mu_doc_element *pair =
-            mu_doc_first_with(set, "nvpair", "name", name);
-
-        if (pair && !mu_doc_first_named(set, "rule")) {
-            return pair;
-        }
-    }
-    return NULL;
-}
-
 /* Tells whether all have this parameter with this value. */
 static bool
 is_common(const struct mu_cib_edit *edit, const struct names *names,
@@ -313,12 +288,11 @@ is_common(const struct mu_cib_edit *edit, const struct names *names,
     const char *value = mu_doc_get(pair, "value");
 
     for (int i = 0; i < names->count; i++) {
-        const struct mu_doc_element *other =
-            param_find(mu_doc_find(mu_doc_root(edit->doc), names->items[i]),
-                       mu_doc_get(pair, "name"));
-        const char *theirs = other ? mu_doc_get(other, "value") : NULL;
+        const struct mu_doc_element *other = mu_xml_find_pair(
+            mu_doc_find(mu_doc_root(edit->doc), names->items[i]),
+            "instance_attributes", mu_doc_get(pair, "name"));
 
-        if (!value || !theirs || strcmp(value, theirs) != 0) {
+        if (!value || !mu_xml_has(other, "value", value)) {
             return false;
         }
     }
@@ -343,12 +317,11 @@ template_make(struct mu_cib_edit *edit, const struct names *names,
                        mu_doc_get(first, agent_words[j]));
         }
     }
-    for (const struct mu_doc_element *one = first; one;
-         one = mu_doc_walk(one, first)) {
+    mu_xml_walk(one, first) {
         const char *name = mu_doc_get(one, "name");
-        struct mu_doc_element *pair;
 
-        if (!name || one != param_find(first, name) ||
+        if (!name ||
+            one != mu_xml_find_pair(first, "instance_attributes", name) ||
             !is_common(edit, names, one)) {
             continue;
         }
@@ -357,11 +330,9 @@ template_make(struct mu_cib_edit *edit, const struct names *names,
             mu_doc_set(set, "id",
                        mu_text_make(arena, "%s-instance_attributes", id));
         }
-        pair = mu_doc_add(set, "nvpair");
-        mu_doc_set(pair, "id",
-                   mu_text_make(arena, "%s-instance_attributes-%s", id, name));
-        mu_doc_set(pair, "name", name);
-        mu_doc_set(pair, "value", mu_doc_get(one, "value"));
+        mu_xml_add_nvpair(
+            set, mu_text_make(arena, "%s-instance_attributes-%s", id, name),
+            name, mu_doc_get(one, "value"));
     }
     return template;
 }
@@ -373,15 +344,14 @@ template_use(struct mu_cib_edit *edit, const struct mu_doc_element *template,
 {
     struct mu_doc_element *changed = mu_doc_edit(edit->doc, primitive);
     const struct mu_doc_element *set = mu_doc_first(template);
-    const struct mu_doc_element *pair = set ? mu_doc_first(set) : NULL;
 
     for (size_t j = 0; j < AGENT_WORDS_COUNT; j++) {
         mu_doc_unset(changed, agent_words[j]);
     }
     mu_doc_set(changed, "template", mu_doc_get(template, "id"));
-    for (; pair; pair = mu_doc_next(pair)) {
-        const struct mu_doc_element *own =
-            param_find(primitive, mu_doc_get(pair, "name"));
+    mu_xml_foreach(pair, set) {
+        const struct mu_doc_element *own = mu_xml_find_pair(
+            primitive, "instance_attributes", mu_doc_get(pair, "name"));
         const struct mu_doc_element *parent = own ? mu_doc_parent(own) : NULL;
 
         if (own) {
@@ -407,8 +377,8 @@ change_template(struct mu_cib_edit *edit, void *context)
         const struct mu_doc_element *one = mu_doc_find(root, names->items[i]);
 
         for (size_t j = 0; j < AGENT_WORDS_COUNT; j++) {
-            const char *ours = first ? mu_doc_get(first, agent_words[j]) : NULL;
-            const char *theirs = one ? mu_doc_get(one, agent_words[j]) : NULL;
+            const char *ours = mu_doc_get(first, agent_words[j]);
+            const char *theirs = mu_doc_get(one, agent_words[j]);
 
             if (!one || !mu_doc_is(one, "primitive") ||
                 strcmp(ours ? ours : "", theirs ? theirs : "") != 0) {
@@ -450,9 +420,8 @@ apply(struct mu_cib_edit *edit, const char *text)
     int error;
 
     mu_report_init(&report, &edit->tool->arena);
-    error = mu_crm_apply(
-        edit->doc, (struct mu_span){(const unsigned char *)text, strlen(text)},
-        &options, &report);
+    error = mu_crm_apply(edit->doc, mu_tool_span(text, strlen(text)), &options,
+                         &report);
     mu_diagnostic_report(edit->tool, NULL, text, &report, error != 0);
     return error ? MU_TOOL_FAILED : MU_TOOL_OK;
 }

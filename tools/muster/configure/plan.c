@@ -250,7 +250,5 @@ mu_muster_plan_simulate(struct mu_tool *tool, int argc, char **argv)
     }
     mu_cib_edit_prune(&edit);
     mu_cib_edit_close(&edit);
-    return simulate_live(
-        tool, (struct mu_span){(const unsigned char *)edit.before, edit.before_size},
-        count - 1, words + 1);
+    return simulate_live(tool, mu_tool_span(edit.before, edit.before_size), count - 1, words + 1);
 }

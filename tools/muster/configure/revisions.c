@@ -12,6 +12,7 @@
 #include "tools/common/cli/table.h"
 #include "tools/common/client/client.h"
 #include "tools/common/config/precondition.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/preview/preview.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/configure/declare.h"
@@ -123,8 +124,7 @@ fetch(struct mu_tool *tool, const char *name, struct told *ret_told)
     cib = mu_text_make(&tool->arena, "<cib>%s</cib>",
                        json_string_value(xml) ? json_string_value(xml) : "");
     ret_told->name = mu_field_text(ret_told->json, "revision");
-    ret_told->xml =
-        (struct mu_span){(const unsigned char *)cib, strlen(cib)};
+    ret_told->xml = mu_tool_span(cib, strlen(cib));
     return MU_TOOL_OK;
 }
 
@@ -201,7 +201,6 @@ restore(struct mu_cib_edit *edit, const struct told *told)
     const struct mu_doc_element *old =
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
     const struct mu_doc_element *from;
-    struct mu_doc_element *new;
     struct mu_errbuf err = {0};
     struct mu_doc *doc;
 
@@ -216,10 +215,8 @@ restore(struct mu_cib_edit *edit, const struct told *told)
                             "configuration; choose another revision",
                             told->name);
     }
-    new = mu_doc_make_copy(edit->doc, from);
+    mu_xml_replace(edit->doc, old, from);
     mu_doc_free(doc);
-    mu_doc_insert_before(mu_doc_edit(edit->doc, old), new);
-    mu_doc_remove(mu_doc_edit(edit->doc, old));
     mu_cib_edit_keep_nodes(edit);
     return MU_TOOL_OK;
 }

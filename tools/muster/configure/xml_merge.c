@@ -7,6 +7,8 @@
 #include "base/index.h"
 #include "base/vec.h"
 #include "doc/doc_child.h"
+#include "model/cib_request.h"
+#include "tools/common/config/xml.h"
 
 /* Which element of a section has an id. */
 struct owners {
@@ -26,8 +28,7 @@ static void
 owners_note(struct owners *owners, struct mu_doc *doc,
             const struct mu_doc_element *top)
 {
-    for (const struct mu_doc_element *element = top; element;
-         element = mu_doc_walk(element, top)) {
+    mu_xml_walk(element, top) {
         const char *id = mu_doc_get(element, "id");
         uint32_t at = id ? mu_index_find(&owners->index, id) : MU_INDEX_NONE;
 
@@ -43,33 +44,16 @@ owners_note(struct owners *owners, struct mu_doc *doc,
     }
 }
 
-static const struct mu_doc_element *
-find_by_name(const struct mu_doc_element *set, const char *name)
-{
-    const struct mu_doc_element *one = mu_doc_first_named(set, "nvpair");
-
-    for (; one; one = mu_doc_next_named(one, "nvpair")) {
-        const char *its = mu_doc_get(one, "name");
-
-        if (its && strcmp(its, name) == 0) {
-            return one;
-        }
-    }
-    return NULL;
-}
-
 /* Options merge pair by pair. */
 static void
 update_set(struct mu_doc *doc, struct mu_doc_element *old,
            const struct mu_doc_element *source)
 {
-    const struct mu_doc_element *one;
-
-    for (one = mu_doc_first(source); one; one = mu_doc_next(one)) {
+    mu_xml_foreach(one, source) {
         const char *name = mu_doc_get(one, "name");
         const char *value = mu_doc_get(one, "value");
         struct mu_doc_element *there =
-            name ? mu_doc_edit(doc, find_by_name(old, name)) : NULL;
+            name ? mu_doc_edit(doc, mu_doc_first_with(old, "nvpair", "name", name)) : NULL;
 
         if (there && value) {
             mu_doc_set(there, "value", value);
@@ -82,8 +66,7 @@ update_set(struct mu_doc *doc, struct mu_doc_element *old,
 static void
 owners_forget(struct owners *owners, const struct mu_doc_element *top)
 {
-    for (const struct mu_doc_element *element = top; element;
-         element = mu_doc_walk(element, top)) {
+    mu_xml_walk(element, top) {
         const char *id = mu_doc_get(element, "id");
         uint32_t at = id ? mu_index_find(&owners->index, id) : MU_INDEX_NONE;
 
@@ -100,12 +83,11 @@ update_section(struct mu_doc *doc, struct mu_doc_element *configuration,
     struct mu_doc_element *section = mu_doc_ensure_child(configuration, mu_doc_name(source), NULL);
     struct mu_arena arena;
     struct owners owners = {.arena = &arena};
-    const struct mu_doc_element *one;
 
     mu_arena_init(&arena, SIZE_MAX);
     mu_index_init(&owners.index, &arena);
     owners_note(&owners, doc, section);
-    for (one = mu_doc_first(source); one; one = mu_doc_next(one)) {
+    mu_xml_foreach(one, source) {
         const char *id = mu_doc_get(one, "id");
         uint32_t at = id ? mu_index_find(&owners.index, id) : MU_INDEX_NONE;
         struct mu_doc_element *old =
@@ -143,8 +125,7 @@ replace_section(struct mu_doc *doc, struct mu_doc_element *configuration,
     old = mu_doc_edit(doc,
                       mu_doc_first_named(configuration, mu_doc_name(source)));
     if (old) {
-        mu_doc_insert_before(old, mu_doc_make_copy(doc, source));
-        mu_doc_remove(old);
+        mu_xml_replace(doc, old, source);
     } else {
         mu_doc_append(configuration, mu_doc_make_copy(doc, source));
     }
@@ -174,14 +155,10 @@ mu_xml_merge(struct mu_cib_edit *edit, const char *thing, const char *text,
     struct mu_doc *given;
     int code = MU_TOOL_OK;
 
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)text, size},
-                     &given, &err)) {
+    if (mu_doc_parse(mu_tool_span(text, size), &given, &err)) {
         return mu_tool_fail_errbuf(tool, thing, &err);
     }
-    target =
-        mu_doc_edit(edit->doc, mu_doc_is(root, "configuration")
-                                   ? root
-                                   : mu_doc_first_named(root, "configuration"));
+    target = mu_doc_edit(edit->doc, mu_cib_request_section(edit->doc, "configuration"));
     if (!target) {
         target = mu_doc_add(mu_doc_edit(edit->doc, root), "configuration");
     }
@@ -205,18 +182,10 @@ mu_xml_merge(struct mu_cib_edit *edit, const char *thing, const char *text,
         }
         for (source = mu_doc_first(source); source && !code;
              source = mu_doc_next(source)) {
-            if (is_update) {
-                update_section(edit->doc, target, source);
-            } else {
-                replace_section(edit->doc, target, source);
-            }
+            (is_update ? update_section : replace_section)(edit->doc, target, source);
         }
     } else if (source && is_section(mu_doc_name(source))) {
-        if (is_update) {
-            update_section(edit->doc, target, source);
-        } else {
-            replace_section(edit->doc, target, source);
-        }
+        (is_update ? update_section : replace_section)(edit->doc, target, source);
     } else {
         code = mu_tool_fail(
             tool,

@@ -25,6 +25,7 @@
 #include "tools/common/cli/timespec.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/machines.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/status/muster_status.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/history/report_private.h"
@@ -134,11 +135,8 @@ add_cib(struct mu_report_archive *report)
 
     mu_text_buffer_init(&text, &report->tool->arena);
     if (json_is_string(xml) &&
-        mu_scrub_xml(
-            &report->scrub, "cib.xml",
-            (struct mu_span){(const unsigned char *)json_string_value(xml),
-                             json_string_length(xml)},
-            &text, &err)) {
+        mu_scrub_xml(&report->scrub, "cib.xml",
+                     mu_tool_span(json_string_value(xml), json_string_length(xml)), &text, &err)) {
         mu_text_buffer_add(&report->manifest, "cib.xml: omitted: %s\n",
                            err.text);
     } else if (text.data) {
@@ -152,7 +150,6 @@ agent_read(struct mu_report_archive *report, struct mu_report_agent *agent,
            const struct mu_agents_name *name)
 {
     struct mu_arena *arena = &report->tool->arena;
-    const struct mu_doc_element *one;
     struct mu_errbuf err = {0};
     struct mu_doc *doc = NULL;
     const char *version;
@@ -160,14 +157,12 @@ agent_read(struct mu_report_archive *report, struct mu_report_agent *agent,
     size_t size;
 
     if (mu_agents_metadata(arena, name, &xml, &size, &err) ||
-        mu_doc_parse((struct mu_span){(const unsigned char *)xml, size}, &doc,
-                     &err)) {
+        mu_doc_parse(mu_tool_span(xml, size), &doc, &err)) {
         return;
     }
     version = mu_doc_get(mu_doc_root(doc), "version");
     agent->version = version ? mu_arena_strdup(arena, version) : NULL;
-    for (one = mu_doc_root(doc); one;
-         one = mu_doc_walk(one, mu_doc_root(doc))) {
+    mu_xml_walk(one, mu_doc_root(doc)) {
         const char *its = mu_doc_get(one, "name");
         const char *hidden = mu_doc_get(one, "private");
 

@@ -151,8 +151,7 @@ needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
     struct cluster cluster = {0};
     struct mu_doc *doc = NULL;
 
-    if (xml &&
-        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &doc, NULL) == 0 &&
+    if (xml && mu_doc_parse(mu_tool_span(xml, strlen(xml)), &doc, NULL) == 0 &&
         mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &cluster.config, NULL) == 0) {
         json_t *load = mu_client_try("load");
         const char *name;

@@ -18,6 +18,7 @@
 #include "tools/common/cli/timespec.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/preview/forecast.h"
 #include "tools/common/preview/preview.h"
 #include "tools/muster/commands.h"
@@ -399,12 +400,8 @@ needs_role(const struct mu_doc *cib, const char *id)
 {
     const struct mu_doc_element *top = mu_doc_find(mu_doc_root(cib), mu_edit_promotable(cib, id));
 
-    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
-        if (mu_doc_is(one, "group") || mu_text_equal_or_null(mu_doc_get(one, "type"), "mariadb")) {
-            return true;
-        }
-    }
-    return mu_doc_is(top, "primitive");
+    return mu_doc_is(top, "primitive") || mu_xml_search(top, "group", NULL, NULL) ||
+           mu_xml_search(top, NULL, "type", "mariadb");
 }
 
 static int

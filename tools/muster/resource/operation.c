@@ -15,6 +15,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/client/snapshot.h"
+#include "tools/common/config/xml.h"
 #include "tools/muster/commands.h"
 
 static json_t *
@@ -33,11 +34,9 @@ operation_build(const struct mu_doc_element *op,
                 const struct mu_doc_element *node)
 {
     return json_pack("{s:s?, s:s?, s:s?, s:o, s:o}", "resource",
-                     mu_doc_get(mu_doc_parent(op), "id"), "node",
-                     node ? mu_doc_get(node, "uname") : NULL, "operation",
-                     mu_doc_get(op, "operation"), "interval_ms",
-                     number_build(op, "interval"), "rc",
-                     number_build(op, "rc-code"));
+                     mu_doc_get(mu_doc_parent(op), "id"), "node", mu_doc_get(node, "uname"),
+                     "operation", mu_doc_get(op, "operation"), "interval_ms",
+                     number_build(op, "interval"), "rc", number_build(op, "rc-code"));
 }
 
 /* "1 (error): port 80 is in use". */
@@ -48,7 +47,7 @@ result_text(struct mu_arena *arena, const struct mu_doc_element *op)
     int64_t rc = mu_value_number(mu_doc_get(op, "rc-code"), -1);
     bool has_reason = reason && *reason;
 
-    if (mu_text_equal_or_null(mu_doc_get(op, "op-status"), "-1") || rc < 0) {
+    if (mu_xml_has(op, "op-status", "-1") || rc < 0) {
         return "pending";
     }
     return mu_text_make(arena, "%d (%s)%s%s", (int)rc,
@@ -78,7 +77,7 @@ row_add(struct mu_table *table, const struct mu_doc_element *op,
     }
     *mu_table_add(table) = (struct mu_table_row){
         .cells = {{.text = mu_doc_get(mu_doc_parent(op), "id")},
-                  {.text = node ? mu_doc_get(node, "uname") : NULL},
+                  {.text = mu_doc_get(node, "uname")},
                   {.text = mu_doc_get(op, "operation")},
                   {.text = interval_ms > 0
                                ? mu_text_make(arena, "%.10g s", (double)interval_ms / 1000)
@@ -109,16 +108,12 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     mu_snapshot_warn_hidden(tool);
     operations = json_array();
     root = mu_doc_root(edit.doc);
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    mu_xml_walk(one, root) {
         const struct mu_doc_element *resource = mu_doc_parent(one);
-        const struct mu_doc_element *node = resource;
+        const struct mu_doc_element *node = mu_xml_find_ancestor(one, "node_state");
 
         if (!mu_doc_is(one, "lrm_rsc_op")) {
             continue;
-        }
-        while (node && !mu_doc_is(node, "node_state")) {
-            node = mu_doc_parent(node);
         }
         if ((argc > 0 && strcmp(mu_doc_get(resource, "id"), argv[0]) != 0) ||
             (argc > 1 && node && mu_doc_get(node, "uname") &&

@@ -14,6 +14,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
+#include "tools/common/config/xml.h"
 #include "tools/muster/commands.h"
 
 static const char *const classes[] = {"lsb",     "ocf",     "service",
@@ -132,9 +133,7 @@ one_line(struct mu_tool *tool, const struct mu_doc_element *parent,
 static bool
 is_set(const struct mu_doc_element *parameter, const char *flag)
 {
-    const char *value = mu_doc_get(parameter, flag);
-
-    return value && strcmp(value, "1") == 0;
+    return mu_xml_has(parameter, flag, "1");
 }
 
 /* The cluster passes the action and the target to a fence agent. */
@@ -163,11 +162,10 @@ parameter_json(struct mu_tool *tool, const struct mu_doc_element *agent,
                const struct mu_doc_element *one)
 {
     const struct mu_doc_element *content = mu_doc_first_named(one, "content");
-    const struct mu_doc_element *option = content ? mu_doc_first_named(content, "option") : NULL;
     const char *name = mu_doc_get(one, "name");
     json_t *choices = json_array();
 
-    for (; option; option = mu_doc_next_named(option, "option")) {
+    mu_xml_foreach_named(option, content, "option") {
         if (mu_doc_get(option, "value")) {
             (void)json_array_append_new(choices, json_string(mu_doc_get(option, "value")));
         }
@@ -175,23 +173,20 @@ parameter_json(struct mu_tool *tool, const struct mu_doc_element *agent,
     /* OCF 1.1 marks a deprecated parameter with an element, fence agents with an attribute. */
     return json_pack(
         "{s:s?, s:b, s:s?, s:s?, s:s, s:s, s:o, s:b, s:s?, s:b, s:b}", "name", name, "required",
-        parameter_is_required(agent, one), "type", content ? mu_doc_get(content, "type") : NULL,
-        "default", content ? mu_doc_get(content, "default") : NULL, "shortdesc",
-        one_line(tool, one, "shortdesc"), "longdesc", one_line(tool, one, "longdesc"), "choices",
-        choices, "deprecated", is_set(one, "deprecated") || mu_doc_first_named(one, "deprecated"),
-        "obsoletes", mu_doc_get(one, "obsoletes"), "secret",
-        name && mu_names_is_secret(name, strlen(name)), "automatic",
-        parameter_is_automatic(agent, one));
+        parameter_is_required(agent, one), "type", mu_doc_get(content, "type"), "default",
+        mu_doc_get(content, "default"), "shortdesc", one_line(tool, one, "shortdesc"), "longdesc",
+        one_line(tool, one, "longdesc"), "choices", choices, "deprecated",
+        is_set(one, "deprecated") || mu_doc_first_named(one, "deprecated"), "obsoletes",
+        mu_doc_get(one, "obsoletes"), "secret", name && mu_names_is_secret(name, strlen(name)),
+        "automatic", parameter_is_automatic(agent, one));
 }
 
 static json_t *
 actions_json(const struct mu_doc_element *agent)
 {
-    const struct mu_doc_element *list = mu_doc_first_named(agent, "actions");
-    const struct mu_doc_element *one = list ? mu_doc_first_named(list, "action") : NULL;
     json_t *actions = json_array();
 
-    for (; one; one = mu_doc_next_named(one, "action")) {
+    mu_xml_foreach_named(one, mu_doc_first_named(agent, "actions"), "action") {
         (void)json_array_append_new(
             actions, json_pack("{s:s?, s:s?, s:s?, s:s?, s:s?}", "name", mu_doc_get(one, "name"),
                                "interval", mu_doc_get(one, "interval"), "timeout",
@@ -205,12 +200,9 @@ static json_t *
 info_json(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_doc_element *agent = mu_doc_root(doc);
-    const struct mu_doc_element *list = mu_doc_first_named(agent, "parameters");
-    const struct mu_doc_element *one =
-        list ? mu_doc_first_named(list, "parameter") : NULL;
     json_t *parameters = json_array();
 
-    for (; one; one = mu_doc_next_named(one, "parameter")) {
+    mu_xml_foreach_named(one, mu_doc_first_named(agent, "parameters"), "parameter") {
         (void)json_array_append_new(parameters, parameter_json(tool, agent, one));
     }
     return json_pack("{s:s?, s:s, s:s, s:o, s:o}", "name", mu_doc_get(agent, "name"),
@@ -223,15 +215,11 @@ static void
 write_parameters(struct mu_tool *tool, const struct mu_doc_element *agent,
                  struct mu_text_buffer *text)
 {
-    const struct mu_doc_element *list = mu_doc_first_named(agent, "parameters");
-    const struct mu_doc_element *one =
-        list ? mu_doc_first_named(list, "parameter") : NULL;
-
-    for (; one; one = mu_doc_next_named(one, "parameter")) {
+    mu_xml_foreach_named(one, mu_doc_first_named(agent, "parameters"), "parameter") {
         const struct mu_doc_element *content =
             mu_doc_first_named(one, "content");
-        const char *type = content ? mu_doc_get(content, "type") : NULL;
-        const char *value = content ? mu_doc_get(content, "default") : NULL;
+        const char *type = mu_doc_get(content, "type");
+        const char *value = mu_doc_get(content, "default");
         const char *name = mu_doc_get(one, "name");
         bool is_required = parameter_is_required(agent, one);
 
@@ -256,11 +244,7 @@ write_parameters(struct mu_tool *tool, const struct mu_doc_element *agent,
 static void
 write_actions(const struct mu_doc_element *agent, struct mu_text_buffer *text)
 {
-    const struct mu_doc_element *list = mu_doc_first_named(agent, "actions");
-    const struct mu_doc_element *one =
-        list ? mu_doc_first_named(list, "action") : NULL;
-
-    for (; one; one = mu_doc_next_named(one, "action")) {
+    mu_xml_foreach_named(one, mu_doc_first_named(agent, "actions"), "action") {
         const char *name = mu_doc_get(one, "name");
 
         mu_text_buffer_add(text, "  %s", name ? name : "?");
@@ -328,8 +312,7 @@ mu_muster_ra_info(struct mu_tool *tool, int argc, char **argv)
     if (mu_agents_metadata(&tool->arena, &name, &xml, &size, &err)) {
         return mu_tool_fail(tool, "%s", err.text);
     }
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)xml, size}, &doc,
-                     &err)) {
+    if (mu_doc_parse(mu_tool_span(xml, size), &doc, &err)) {
         return mu_tool_fail_errbuf(tool, argv[0], &err);
     }
     if (!mu_tool_answer(tool, info_json(tool, doc))) {

@@ -209,8 +209,7 @@ mu_muster_simulate_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_tool_read_text(tool, path, &text, &size);
     return code ? code
-                : run(&(struct mu_simulation){.tool = tool}, path,
-                      (struct mu_span){(const unsigned char *)text, size}, argc,
+                : run(&(struct mu_simulation){.tool = tool}, path, mu_tool_span(text, size), argc,
                       argv);
 }
 

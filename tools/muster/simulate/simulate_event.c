@@ -596,10 +596,7 @@ config_read(struct mu_tool *tool, const char *path, struct mu_doc **ret_doc)
     }
     text.data = (const unsigned char *)data;
     is_xml = data[strspn(data, " \t\r\n")] == '<';
-    if (mu_doc_parse(is_xml ? text
-                            : (struct mu_span){(const unsigned char *)empty,
-                                               sizeof(empty) - 1},
-                     &doc, &err) < 0) {
+    if (mu_doc_parse(is_xml ? text : mu_tool_span(empty, sizeof(empty) - 1), &doc, &err) < 0) {
         return mu_tool_fail_errbuf(tool, path, &err);
     }
     if (!is_xml) {
@@ -662,10 +659,8 @@ config_happen(struct mu_simulation *simulation, char **words, int count)
     }
     mu_cib_status_write(old->status, 1, &text);
     mu_text_buffer_add(&text, "</cib>");
-    if (mu_read_cib(
-            &tool->arena,
-            (struct mu_span){(const unsigned char *)text.data, text.length},
-            old->now_ms, MU_CONFIG_STRICT, &snapshot, &err)) {
+    if (mu_read_cib(&tool->arena, mu_tool_span(text.data, text.length), old->now_ms,
+                    MU_CONFIG_STRICT, &snapshot, &err)) {
         return mu_tool_fail_errbuf(tool, words[1], &err);
     }
     snapshot->now_ms = old->now_ms;
