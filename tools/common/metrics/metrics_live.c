@@ -4,33 +4,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/time.h"
+#include "base/arena.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/metrics/metric.h"
 #include "tools/common/metrics/metrics_job.h"
 #include "tools/common/status/muster_status.h"
 #include "tools/common/status/status_fold.h"
-
-void
-mu_metrics_live_add_value(struct mu_text_buffer *text, const char *value)
-{
-    for (; value && *value; value++) {
-        if (*value == '\n') {
-            mu_text_buffer_add(text, "\\n");
-        } else {
-            mu_text_buffer_add(text, "%s%c",
-                               *value == '"' || *value == '\\' ? "\\" : "", *value);
-        }
-    }
-}
-
-static void
-add_gauge(struct mu_text_buffer *text, const char *name, const char *help,
-          int64_t value)
-{
-    mu_metric_head(text, name, "gauge", help);
-    mu_text_buffer_add(text, "%s %" PRId64 "\n", name, value);
-}
 
 /* ---- As things stand ------------------------------------------------------------- */
 
@@ -90,21 +69,18 @@ add_down(const json_t *status, struct mu_text_buffer *text)
                    "in progress");
     json_array_foreach(json_object_get(status, "down"), i, id)
     {
-        mu_text_buffer_add(text, "muster_resource_down{resource=\"");
-        mu_metrics_live_add_value(text, json_string_value(id));
-        mu_text_buffer_add(text, "\"} 1\n");
+        mu_metric_sample(text, "muster_resource_down", "resource", json_string_value(id), 1);
     }
 }
 
 static void
 add_overrides(const json_t *status, struct mu_text_buffer *text)
 {
-    const char *now = mu_field_text(status, "now");
+    const int64_t now_ms = mu_field_time_or(status, "now", INT64_MIN);
     const json_t *one;
-    int64_t now_ms;
     size_t i;
 
-    if (!now || mu_time_parse(now, &now_ms) < 0) {
+    if (now_ms == INT64_MIN) {
         return;
     }
     mu_metric_head(text, "muster_override_age_seconds", "gauge",
@@ -112,20 +88,16 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
                    "maintenance");
     json_array_foreach(json_object_get(status, "overrides"), i, one)
     {
-        static const char *const labels[] = {"id", "kind", "resource", "node"};
-        const char *since = mu_field_text(one, "since");
-        int64_t since_ms;
+        const int64_t since_ms = mu_field_time_or(one, "since", INT64_MIN);
 
-        if (!since || mu_time_parse(since, &since_ms) < 0) {
-            continue;
+        if (since_ms != INT64_MIN) {
+            mu_metric_write(text, "muster_override_age_seconds",
+                            MU_METRIC_LABELS("id", mu_field_text(one, "id"), "kind",
+                                             mu_field_text(one, "kind"), "resource",
+                                             mu_field_text(one, "resource"), "node",
+                                             mu_field_text(one, "node")),
+                            "%" PRId64, (now_ms - since_ms) / 1000);
         }
-        mu_text_buffer_add(text, "muster_override_age_seconds");
-        for (size_t j = 0; j < sizeof(labels) / sizeof(labels[0]); j++) {
-            mu_text_buffer_add(text, "%s%s=\"", j == 0 ? "{" : ",", labels[j]);
-            mu_metrics_live_add_value(text, mu_field_text(one, labels[j]));
-            mu_text_buffer_add(text, "\"");
-        }
-        mu_text_buffer_add(text, "} %" PRId64 "\n", (now_ms - since_ms) / 1000);
     }
 }
 
@@ -145,10 +117,10 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
         for (size_t k = 0; json_is_object(lease) && mu_field_is_true(node, "online") &&
                            k < sizeof(states) / sizeof(states[0]);
              k++) {
-            mu_text_buffer_add(text, "muster_lease_state{node=\"");
-            mu_metrics_live_add_value(text, mu_field_text(node, "name"));
-            mu_text_buffer_add(text, "\",state=\"%s\"} %d\n", states[k],
-                               mu_field_is(lease, "state", states[k]));
+            mu_metric_write(
+                text, "muster_lease_state",
+                MU_METRIC_LABELS("node", mu_field_text(node, "name"), "state", states[k]), "%d",
+                mu_field_is(lease, "state", states[k]));
         }
     }
     mu_metric_head(text, "muster_node_self_reset", "gauge",
@@ -164,12 +136,18 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
     }
 }
 
+static const char *
+seconds_format(struct mu_arena *arena, int64_t ms)
+{
+    return mu_text_make(arena, "%" PRId64 ".%03" PRId64, ms / 1000, ms % 1000);
+}
+
 static void
 add_seconds(struct mu_text_buffer *text, const char *name, const char *help, int64_t ms)
 {
     if (ms > 0) {
         mu_metric_head(text, name, "gauge", help);
-        mu_text_buffer_add(text, "%s %" PRId64 ".%03" PRId64 "\n", name, ms / 1000, ms % 1000);
+        mu_metric_write(text, name, NULL, "%s", seconds_format(text->arena, ms));
     }
 }
 
@@ -193,14 +171,15 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
                 "Longest network outage that resets no armed node",
                 mu_field_number(summary, "outage_ms"));
     if (mu_field_number(summary, "remote_online") > 0) {
-        add_gauge(text, "muster_remote_nodes_unarmed",
-                  "Number of online remote nodes that cannot be fenced by lease",
-                  mu_field_number(summary, "remote_online") -
-                      mu_field_number(summary, "remote_armed"));
+        mu_metric_gauge(text, "muster_remote_nodes_unarmed",
+                        "Number of online remote nodes that cannot be fenced by lease",
+                        mu_field_number(summary, "remote_online") -
+                            mu_field_number(summary, "remote_armed"));
     }
     if (json_is_boolean(witness)) {
-        add_gauge(text, "muster_witness_granting",
-                  "Whether the witness grants leases to all online nodes", json_is_true(witness));
+        mu_metric_gauge(text, "muster_witness_granting",
+                        "Whether the witness grants leases to all online nodes",
+                        json_is_true(witness));
     }
     mu_metric_head(text, "muster_sbd_disk_granting", "gauge",
                    "Whether an SBD disk grants leases to all online nodes");
@@ -252,9 +231,10 @@ add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
             mu_metric_sample(text, "muster_remote_connections", "node", name,
                              json_integer_value(count));
         }
-        add_gauge(text, "muster_remote_fencing_paused",
-                  "Whether the fencing of remote nodes is paused because many are unreachable",
-                  mu_field_is_true(json_object_get(status, "cluster"), "remote_fencing_paused"));
+        mu_metric_gauge(
+            text, "muster_remote_fencing_paused",
+            "Whether the fencing of remote nodes is paused because many are unreachable",
+            mu_field_is_true(json_object_get(status, "cluster"), "remote_fencing_paused"));
     }
     json_decref(hosts);
 }
@@ -266,19 +246,19 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     const json_t *device = json_object_get(cluster, "quorum_device");
     const char *revision = mu_field_text(cluster, "revision");
 
-    add_gauge(text, "muster_health",
-              "Cluster health: 0 healthy, 1 degraded, 2 "
-              "outage",
-              mu_muster_status_exit(status));
+    mu_metric_gauge(text, "muster_health",
+                    "Cluster health: 0 healthy, 1 degraded, 2 "
+                    "outage",
+                    mu_muster_status_exit(status));
     if (json_is_integer(json_object_get(cluster, "tolerates"))) {
-        add_gauge(text, "muster_tolerated_node_failures",
-                  "Number of node failures that the cluster tolerates",
-                  mu_field_number(cluster, "tolerates"));
+        mu_metric_gauge(text, "muster_tolerated_node_failures",
+                        "Number of node failures that the cluster tolerates",
+                        mu_field_number(cluster, "tolerates"));
     }
     if (json_is_object(device)) {
-        add_gauge(text, "muster_quorum_device_voting",
-                  "Whether the quorum device is voting for all members",
-                  mu_field_is_true(device, "voting"));
+        mu_metric_gauge(text, "muster_quorum_device_voting",
+                        "Whether the quorum device is voting for all members",
+                        mu_field_is_true(device, "voting"));
     }
     add_self_fencing(status, text);
     add_remote_nodes(status, text);
@@ -288,9 +268,7 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     mu_metrics_job_add_status(status, text);
     mu_metric_head(text, "muster_revision_info", "gauge",
                    "Current configuration revision");
-    mu_text_buffer_add(text, "muster_revision_info{revision=\"");
-    mu_metrics_live_add_value(text, revision);
-    mu_text_buffer_add(text, "\"} 1\n");
+    mu_metric_sample(text, "muster_revision_info", "revision", revision, 1);
 }
 
 /* ---- What has been counted ------------------------------------------------------- */
@@ -300,44 +278,25 @@ static void
 add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
               struct mu_text_buffer *text)
 {
-    const char *task = mu_field_text(row, "task");
-    struct mu_text_buffer labels;
-    const json_t *step_ms;
-    int64_t sum_ms = mu_field_number(row, "sum_ms");
-    size_t i;
+    struct mu_arena *arena = text->arena;
+    const char *task = mu_field_text_or(row, "task", "");
+    const char *result = mu_field_text(row, "result");
+    const char *const *labels = *task ? MU_METRIC_LABELS("task", task, "result", result) : NULL;
+    const int64_t count = mu_field_number(row, "count");
 
-    mu_text_buffer_init(&labels, text->arena);
-    if (task && *task) {
-        mu_text_buffer_add(&labels, "task=\"");
-        mu_metrics_live_add_value(&labels, task);
-        mu_text_buffer_add(&labels, "\",result=\"");
-        mu_metrics_live_add_value(&labels, mu_field_text(row, "result"));
-        mu_text_buffer_add(&labels, "\"");
-    }
-    json_array_foreach(steps_ms, i, step_ms)
-    {
-        int64_t ms = json_integer_value(step_ms);
+    for (size_t i = 0; i <= json_array_size(steps_ms); i++) {
+        const json_t *step_ms = json_array_get(steps_ms, i);
+        const char *bound = step_ms ? seconds_format(arena, json_integer_value(step_ms)) : "+Inf";
+        const int64_t below = json_integer_value(json_array_get(json_object_get(row, "steps"), i));
 
-        mu_text_buffer_add(
-            text, "%s_bucket{%s%sle=\"%" PRId64 ".%03" PRId64 "\"} %" PRId64 "\n", name,
-            labels.data ? labels.data : "", labels.data ? "," : "", ms / 1000, ms % 1000,
-            (int64_t)json_integer_value(
-                json_array_get(json_object_get(row, "steps"), i)));
+        mu_metric_write(text, mu_text_make(arena, "%s_bucket", name),
+                        *task ? MU_METRIC_LABELS("task", task, "result", result, "le", bound)
+                              : MU_METRIC_LABELS("le", bound),
+                        "%" PRId64, step_ms ? below : count);
     }
-    mu_text_buffer_add(text, "%s_bucket{%s%sle=\"+Inf\"} %" PRId64 "\n", name,
-                       labels.data ? labels.data : "", labels.data ? "," : "",
-                       mu_field_number(row, "count"));
-    for (unsigned j = 0; j < 2; j++) {
-        mu_text_buffer_add(text, "%s_%s%s%s%s ", name, j ? "sum" : "count",
-                           labels.data ? "{" : "", labels.data ? labels.data : "",
-                           labels.data ? "}" : "");
-        if (j) {
-            mu_text_buffer_add(text, "%" PRId64 ".%03" PRId64 "\n", sum_ms / 1000,
-                               sum_ms % 1000);
-        } else {
-            mu_text_buffer_add(text, "%" PRId64 "\n", mu_field_number(row, "count"));
-        }
-    }
+    mu_metric_write(text, mu_text_make(arena, "%s_count", name), labels, "%" PRId64, count);
+    mu_metric_write(text, mu_text_make(arena, "%s_sum", name), labels, "%s",
+                    seconds_format(arena, mu_field_number(row, "sum_ms")));
 }
 
 static bool
@@ -418,14 +377,14 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
     }
     mu_metrics_job_add_counts(counts, text);
     if (outlook) {
-        add_gauge(text, "muster_nodes_needed",
-                  "Nodes whose failure would cause a "
-                  "resource outage",
-                  mu_field_number(outlook, "lost_nodes"));
-        add_gauge(text, "muster_node_pairs_needed",
-                  "Pairs of nodes whose joint failure would cause a resource "
-                  "outage",
-                  mu_field_number(outlook, "lost_pairs"));
+        mu_metric_gauge(text, "muster_nodes_needed",
+                        "Nodes whose failure would cause a "
+                        "resource outage",
+                        mu_field_number(outlook, "lost_nodes"));
+        mu_metric_gauge(text, "muster_node_pairs_needed",
+                        "Pairs of nodes whose joint failure would cause a resource "
+                        "outage",
+                        mu_field_number(outlook, "lost_pairs"));
     }
 }
 
@@ -461,16 +420,17 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
         bool is_faulty = mu_field_is_true(link, "is_faulty");
 
         faulty_count += is_faulty;
-        mu_text_buffer_add(text,
-                           "ha_cluster_corosync_rings{ring_id=\"%s\",node_id=\"%" PRId64
-                           "\",number=\"%" PRId64 "\",address=\"",
-                           mu_field_text(ring, "ring"), mu_field_number(ring, "node_id"),
-                           mu_field_number(link, "link"));
-        mu_metrics_live_add_value(text, mu_field_text(link, "address"));
-        mu_text_buffer_add(text, "\"} %d\n", !is_faulty);
+        mu_metric_write(text, "ha_cluster_corosync_rings",
+                        MU_METRIC_LABELS(
+                            "ring_id", mu_field_text(ring, "ring"), "node_id",
+                            mu_text_make(text->arena, "%" PRId64, mu_field_number(ring, "node_id")),
+                            "number",
+                            mu_text_make(text->arena, "%" PRId64, mu_field_number(link, "link")),
+                            "address", mu_field_text(link, "address")),
+                        "%d", !is_faulty);
     }
-    add_gauge(text, "ha_cluster_corosync_ring_errors",
-              "Corosync links that do not reach all members", faulty_count);
+    mu_metric_gauge(text, "ha_cluster_corosync_ring_errors",
+                    "Corosync links that do not reach all members", faulty_count);
 }
 
 void
@@ -489,20 +449,19 @@ mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
     mu_metric_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
                    "Expected votes, total votes and votes required for quorum");
     for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
-        mu_text_buffer_add(text, "ha_cluster_corosync_quorum_votes{type=\"%s\"} %" PRId64 "\n",
-                           types[i], mu_field_number(votes, types[i]));
+        mu_metric_sample(text, "ha_cluster_corosync_quorum_votes", "type", types[i],
+                         mu_field_number(votes, types[i]));
     }
     mu_metric_head(text, "ha_cluster_corosync_member_votes", "gauge", "Votes of each member");
     json_array_foreach(json_object_get(ring, "members"), i, member)
     {
         int64_t id = mu_field_number(member, "id");
 
-        mu_text_buffer_add(
-            text, "ha_cluster_corosync_member_votes{node_id=\"%" PRId64 "\",node=\"", id);
-        mu_metrics_live_add_value(text, name_of(status, id));
-        mu_text_buffer_add(text, "\",local=\"%s\"} %" PRId64 "\n",
-                           id == mu_field_number(ring, "node_id") ? "true" : "false",
-                           mu_field_number(member, "votes"));
+        mu_metric_write(text, "ha_cluster_corosync_member_votes",
+                        MU_METRIC_LABELS("node_id", mu_text_make(text->arena, "%" PRId64, id),
+                                         "node", name_of(status, id), "local",
+                                         id == mu_field_number(ring, "node_id") ? "true" : "false"),
+                        "%" PRId64, mu_field_number(member, "votes"));
     }
     add_links(ring, text);
 }

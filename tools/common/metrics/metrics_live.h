@@ -23,7 +23,4 @@ void mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *tex
 void mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
                               struct mu_text_buffer *text);
 
-/* Appends the value of a label, with what must be escaped there. */
-void mu_metrics_live_add_value(struct mu_text_buffer *text, const char *value);
-
 #endif /* MU_TOOLS_COMMON_METRICS_LIVE_H */

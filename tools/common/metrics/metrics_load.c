@@ -3,7 +3,6 @@
 
 #include "tools/common/cli/field.h"
 #include "tools/common/metrics/metric.h"
-#include "tools/common/metrics/metrics_live.h"
 
 #define MILLI 0.001
 #define PERCENT 0.01
@@ -50,16 +49,13 @@ sample_add(const struct family *family, const json_t *node, const json_t *resour
 {
     const json_t *value = json_object_get(resource ? resource : node, family->field);
 
-    if (!json_is_integer(value)) {
-        return;
+    if (json_is_integer(value)) {
+        mu_metric_write(text, family->name,
+                        MU_METRIC_LABELS("node", mu_field_text(node, "node"),
+                                         resource ? "resource" : NULL,
+                                         mu_field_text(resource, "id")),
+                        "%.15g", (double)json_integer_value(value) * family->factor);
     }
-    mu_text_buffer_add(text, "%s{node=\"", family->name);
-    mu_metrics_live_add_value(text, mu_field_text(node, "node"));
-    if (resource) {
-        mu_text_buffer_add(text, "\",resource=\"");
-        mu_metrics_live_add_value(text, mu_field_text(resource, "id"));
-    }
-    mu_text_buffer_add(text, "\"} %.15g\n", (double)json_integer_value(value) * family->factor);
 }
 
 static void
@@ -96,8 +92,6 @@ mu_metrics_load_add(const json_t *answer, struct mu_text_buffer *text)
 void
 mu_metrics_load_add_pause(bool is_paused, struct mu_text_buffer *text)
 {
-    static const char name[] = "muster_balance_paused";
-
-    mu_metric_head(text, name, "gauge", "Whether automatic load balancing is paused");
-    mu_text_buffer_add(text, "%s %d\n", name, is_paused);
+    mu_metric_gauge(text, "muster_balance_paused", "Whether automatic load balancing is paused",
+                    is_paused);
 }

@@ -15,6 +15,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
+#include "tools/common/metrics/metric.h"
 #include "tools/common/metrics/metrics_live.h"
 #include "tools/common/metrics/metrics_load.h"
 #include "tools/common/status/classic_run.h"
@@ -81,31 +82,17 @@ struct metrics {
     json_t *status; /* The daemon's; null for a file. */
 };
 
-struct label {
-    const char *name;
-    const char *value; /* Null: empty. */
-};
-
 /* Adds a sample; 'labels' end with one without a name. */
 static void
-add(struct metrics *metrics, enum metric metric, const struct label *labels,
-    int64_t value)
+add(struct metrics *metrics, enum metric metric, const char *const *labels, int64_t value)
 {
     struct mu_text_buffer *text = &metrics->samples[metric];
 
-    mu_text_buffer_add(text, "%s", families[metric].name);
-    for (const struct label *label = labels; label && label->name; label++) {
-        mu_text_buffer_add(text, "%s%s=\"", label == labels ? "{" : ",",
-                           label->name);
-        mu_metrics_live_add_value(text, label->value);
-        mu_text_buffer_add(text, "\"");
-    }
-    mu_text_buffer_add(text, "%s ", labels ? "}" : "");
     if (families[metric].is_score &&
         (value >= MU_SCORE_INFINITY || value <= -MU_SCORE_INFINITY)) {
-        mu_text_buffer_add(text, "%cInf\n", value > 0 ? '+' : '-');
+        mu_metric_write(text, families[metric].name, labels, "%cInf", value > 0 ? '+' : '-');
     } else {
-        mu_text_buffer_add(text, "%" PRId64 "\n", value);
+        mu_metric_write(text, families[metric].name, labels, "%" PRId64, value);
     }
 }
 
@@ -141,10 +128,9 @@ add_node(struct metrics *metrics, const struct mu_classic *classic, uint32_t nod
                   {"dc", node == classic->snapshot->coordinator}};
 
     for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++) {
-        const struct label labels[] = {{"node", one->name},
-                                       {"type", one->is_remote ? "remote" : "member"},
-                                       {"status", states[i].status},
-                                       {NULL, NULL}};
+        const char *const *labels =
+            MU_METRIC_LABELS("node", one->name, "type", one->is_remote ? "remote" : "member",
+                             "status", states[i].status);
 
         add(metrics, NODES, labels, states[i].holds);
     }
@@ -251,18 +237,13 @@ add_resource(struct metrics *metrics, const struct mu_classic *classic,
                 role, sizeof(role));
     for (uint32_t node = 0; node == 0 || node < item->nodes_count; node++) {
         for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++) {
-            const struct label labels[] = {
-                {"node", item->nodes_count > 0
-                             ? classic->snapshot->status->nodes[item->nodes[node]].name
-                             : ""},
-                {"resource", item->id},
-                {"role", role},
-                {"managed", item->is_managed ? "true" : "false"},
-                {"status", states[i].status},
-                {"agent", item->agent},
-                {"group", group ? group->id : NULL},
-                {"clone", clone ? clone->id : NULL},
-                {NULL, NULL}};
+            const char *const *labels = MU_METRIC_LABELS(
+                "node",
+                item->nodes_count > 0 ? classic->snapshot->status->nodes[item->nodes[node]].name
+                                      : "",
+                "resource", item->id, "role", role, "managed", item->is_managed ? "true" : "false",
+                "status", states[i].status, "agent", item->agent, "group", group ? group->id : NULL,
+                "clone", clone ? clone->id : NULL);
 
             add(metrics, RESOURCES, labels, states[i].holds);
         }
@@ -305,12 +286,10 @@ add_attributes(struct metrics *metrics, const struct mu_classic *classic, uint32
     const char *const *names = mu_classic_facts_names(classic, node, &count);
 
     for (size_t i = 0; i < count; i++) {
-        const struct label labels[] = {
-            {"node", classic->snapshot->status->nodes[node].name},
-            {"name", names[i]},
-            {"value", mask_attribute(metrics->live.arena, names[i],
-                                     mu_classic_attribute(classic, node, names[i]))},
-            {NULL, NULL}};
+        const char *const *labels = MU_METRIC_LABELS(
+            "node", classic->snapshot->status->nodes[node].name, "name", names[i], "value",
+            mask_attribute(metrics->live.arena, names[i],
+                           mu_classic_attribute(classic, node, names[i])));
 
         add(metrics, NODE_ATTRIBUTES, labels, 1);
     }
@@ -323,8 +302,7 @@ add_history(struct metrics *metrics, const struct mu_classic *classic, uint32_t 
 
     for (uint32_t i = 0; i < one->resources_count; i++) {
         const char *id = one->resources[i].id;
-        const struct label labels[] = {
-            {"node", one->name}, {"resource", id}, {NULL, NULL}};
+        const char *const *labels = MU_METRIC_LABELS("node", one->name, "resource", id);
         int64_t last_ms;
         int32_t count = mu_classic_fail_count(classic, node, id, &last_ms);
 
@@ -372,14 +350,10 @@ add_locations(struct metrics *metrics, const struct mu_config *config)
         const struct mu_config_location *one = &config->locations[i];
         bool has_role = one->role == MU_ROLE_PROMOTED || one->role == MU_ROLE_UNPROMOTED;
         char role[32];
-        const struct label labels[] = {
-            {"constraint", one->id},
-            {"node", one->node},
-            {"resource", one->resource == MU_CONFIG_NONE
-                             ? ""
-                             : config->resources[one->resource].id},
-            {"role", has_role ? lower(mu_names_role(one->role), role, sizeof(role)) : ""},
-            {NULL, NULL}};
+        const char *const *labels = MU_METRIC_LABELS(
+            "constraint", one->id, "node", one->node, "resource",
+            one->resource == MU_CONFIG_NONE ? "" : config->resources[one->resource].id, "role",
+            has_role ? lower(mu_names_role(one->role), role, sizeof(role)) : "");
 
         if (one->node) {
             add(metrics, LOCATION_CONSTRAINTS, labels, one->score);
