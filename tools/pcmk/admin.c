@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
-#include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/machines.h"
 #include "tools/common/config/cib_edit.h"
@@ -194,17 +193,11 @@ static int
 print_state(struct mu_tool *tool, const struct call *call)
 {
     const char *node = call->argument;
-    struct mu_connection *ipc;
     json_t *machines = NULL;
     const json_t *machine;
     const char *state = NULL;
-    int code = mu_client_open(tool, &ipc);
+    int code = mu_machines_query(tool, NULL, &machines);
 
-    if (code) {
-        return mu_pcmk_exit_of(code);
-    }
-    code = mu_machines_ask(tool, ipc, NULL, &machines);
-    mu_connection_close(ipc);
     machine = mu_field_find_any_case(machines, "node", node);
     if (code) {
         code = mu_pcmk_exit_of(code);

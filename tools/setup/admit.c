@@ -24,6 +24,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
+#include "tools/common/host/local_settings.h"
 #include "tools/common/status/status_fold.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
@@ -261,15 +262,12 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
     uint32_t round_trip_us = 0;
     json_t *answer = NULL;
     char *text = NULL;
-    size_t size;
     bool is_there;
 
     if (round_trip_measure(channel, &round_trip_us)) {
         return;
     }
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0) {
-        mu_ringconf_read(&tool->arena, text, &conf);
-    }
+    (void)mu_local_settings_read_corosync(tool, &conf);
     if (mu_field_is_true(hello, "no_self_fencing") &&
         mu_setup_self_fencing_is_on(tool)) {
         mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
@@ -503,18 +501,15 @@ admit_begin(struct admit admit, int64_t open_ms)
     const struct mu_ringconf_node *node = NULL;
     struct mu_ringconf conf;
     json_t *status = NULL;
-    char *text = NULL;
-    size_t size;
     int code = mu_live_status(tool, &status);
 
     if (code) {
         return code;
     }
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0) {
+    if (mu_local_settings_read_corosync(tool, &conf)) {
         const char *local =
             mu_field_text(json_object_get(status, "cluster"), "local");
 
-        mu_ringconf_read(&tool->arena, text, &conf);
         node = local ? mu_ringconf_find(&conf, local) : NULL;
     }
     json_decref(status);

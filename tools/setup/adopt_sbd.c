@@ -38,7 +38,7 @@ struct facts {
 static bool
 sbd_ask(const char *verb)
 {
-    return mu_setup_machine_run((const char *[]){"systemctl", verb, "sbd", NULL}, true) == 0;
+    return mu_setup_machine_systemctl(verb, "sbd");
 }
 
 static bool
@@ -404,7 +404,7 @@ int
 mu_adopt_sbd_wait_armed(const struct mu_adopt *adopt)
 {
     struct mu_tool *tool = adopt->tool;
-    int64_t end_ms = mu_clock_now().ms + (tool->timeout_ms >= 0 ? tool->timeout_ms : ARM_MS);
+    int64_t end_ms = mu_clock_now().ms + mu_tool_timeout_ms(tool, ARM_MS);
     const char *unarmed;
 
     while ((unarmed = unarmed_find(tool)) && mu_clock_now().ms < end_ms) {

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "tools/common/cli/error.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/guard.h"
@@ -68,16 +69,12 @@ mu_adopt_save_enabled(const struct mu_adopt *adopt,
     const char *path = enabled_path(adopt, side);
     int error = 0;
 
-    if (mu_setup_machine_run((const char *[]){"systemctl", "-q", "is-enabled",
-                                              side->manager.service, NULL},
-                             true) == 0) {
+    if (mu_setup_machine_systemctl("is-enabled", side->manager.service)) {
         error = mu_tool_write_file(path, "", 0);
     } else {
         (void)unlink(path);
     }
-    return error ? mu_tool_fail(adopt->tool, "cannot write \"%s\": %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    return error ? mu_error_file(adopt->tool, "write", path, error) : MU_TOOL_OK;
 }
 
 int

@@ -244,8 +244,8 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     if (!is_good) {
         return mu_tool_fail(tool, "only the reachable nodes were started");
     }
-    missing = mu_setup_machine_wait_nodes(
-        &machine, tool->timeout_ms >= 0 ? tool->timeout_ms : START_MS);
+    missing = mu_setup_machine_wait_nodes(&machine,
+                                          mu_tool_timeout_ms(tool, START_MS));
     if (*missing) {
         return mu_tool_fail(tool,
                             "timed out waiting for these nodes to come online: "

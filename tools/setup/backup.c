@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_edit.h"
 #include "tools/setup/archive.h"
@@ -103,9 +104,7 @@ archive_write(struct mu_tool *tool, const struct mu_setup_archive *archive,
     error = chmod(path, 0600) < 0 && errno != ENOENT
                 ? -errno
                 : mu_tool_write_file(path, bytes.data, bytes.length);
-    return error ? mu_tool_fail(tool, "cannot write \"%s\": %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    return error ? mu_error_file(tool, "write", path, error) : MU_TOOL_OK;
 }
 
 int

@@ -164,8 +164,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     int code;
 
     mu_setup_admit_end();
-    (void)mu_setup_machine_run(
-        (const char *[]){"systemctl", "disable", "musterd", NULL}, true);
+    (void)mu_setup_machine_systemctl("disable", "musterd");
     code = mu_setup_state_stop_daemon(tool);
     /* The other nodes need our vote until their resources have stopped. */
     if (!code && destroy->is_after_all &&

@@ -127,8 +127,7 @@ bool
 mu_followers_stop(void)
 {
     /* A transient unit that has exited is unknown, which fails the stop. */
-    return mu_setup_machine_run((const char *[]){"systemctl", "stop", UNIT, NULL},
-                                true) == 0;
+    return mu_setup_machine_systemctl("stop", UNIT);
 }
 
 size_t

@@ -148,7 +148,7 @@ mu_setup_guard_stop(struct mu_tool *tool)
                                   "too few voters have confirmed; check \"" UNIT " --status\", "
                                   "or reboot the node, then run this command again");
     }
-    (void)mu_setup_machine_run((const char *[]){"systemctl", "stop", UNIT, NULL}, true);
+    (void)mu_setup_machine_systemctl("stop", UNIT);
     if (fd >= 0) {
         code = guard_signal(fd) ? MU_TOOL_OK
                                 : mu_tool_fail(tool, UNIT " has not stopped; see \"journalctl -u "

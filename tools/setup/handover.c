@@ -121,13 +121,8 @@ static int
 file_save(struct mu_tool *tool, const struct mu_text_buffer *text,
           const char *path)
 {
-    int error;
-
     (void)mkdir(MU_HANDOVER_DIRECTORY, 0700);
-    error = mu_tool_write_file(path, text->data, text->length);
-    return error ? mu_tool_fail(tool, "cannot write \"%s\": %s", path,
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    return mu_tool_save(tool, path, text->data, text->length);
 }
 
 int

@@ -20,6 +20,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
+#include "tools/common/host/local_settings.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
@@ -69,12 +70,10 @@ mu_setup_machine_run(const char *const *argv, bool is_quiet)
     return child < 0 ? 127 : mu_spawn_exit_status(status);
 }
 
-static bool
-service_is(const char *what, const char *service)
+bool
+mu_setup_machine_systemctl(const char *verb, const char *unit)
 {
-    return mu_setup_machine_run(
-               (const char *[]){"systemctl", "-q", what, service, NULL},
-               true) == 0;
+    return mu_setup_machine_run((const char *[]){"systemctl", "-q", verb, unit, NULL}, true) == 0;
 }
 
 static int
@@ -132,8 +131,8 @@ mu_setup_machine_begin(struct mu_tool *tool,
     for (size_t i = 0; i < MU_SETUP_SERVICES_COUNT; i++) {
         machine.services[i] = (struct mu_setup_service){
             .name = services[i],
-            .was_enabled = service_is("is-enabled", services[i]),
-            .was_active = service_is("is-active", services[i]),
+            .was_enabled = mu_setup_machine_systemctl("is-enabled", services[i]),
+            .was_active = mu_setup_machine_systemctl("is-active", services[i]),
         };
     }
     (void)sigaction(SIGINT, &action, NULL);
@@ -350,12 +349,8 @@ static struct mu_ringconf
 conf_read(struct mu_tool *tool)
 {
     struct mu_ringconf conf = {0};
-    char *text = NULL;
-    size_t size;
 
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0) {
-        mu_ringconf_read(&tool->arena, text, &conf);
-    }
+    (void)mu_local_settings_read_corosync(tool, &conf);
     return conf;
 }
 
@@ -424,8 +419,7 @@ mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
 {
     struct mu_tool *tool = machine->tool;
     bool is_with_device = conf_read(tool).has_device;
-    int64_t end_ms =
-        mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : START_MS);
+    int64_t end_ms = mu_tool_now_ms() + mu_tool_timeout_ms(tool, START_MS);
 
     if (is_with_device && mu_setup_machine_check_device(tool)) {
         return MU_TOOL_FAILED;
@@ -465,10 +459,7 @@ mu_setup_machine_undo(struct mu_setup_machine *machine)
     mu_setup_machine_ignore_signals();
     /* Ours first: it needs the others. */
     for (int i = MU_SETUP_SERVICES_COUNT - 1; i >= 0 && is_changed; i--) {
-        (void)mu_setup_machine_run((const char *[]){"systemctl", "stop",
-                                                    machine->services[i].name,
-                                                    NULL},
-                                   true);
+        (void)mu_setup_machine_systemctl("stop", machine->services[i].name);
     }
     if (machine->is_retired) {
         mu_setup_state_reinstate(machine->tool, machine->retired);
@@ -491,15 +482,10 @@ mu_setup_machine_undo(struct mu_setup_machine *machine)
         const struct mu_setup_service *service = &machine->services[i];
 
         if (!service->was_enabled) {
-            (void)mu_setup_machine_run((const char *[]){"systemctl", "-q",
-                                                        "disable",
-                                                        service->name, NULL},
-                                       true);
+            (void)mu_setup_machine_systemctl("disable", service->name);
         }
         if (service->was_active) {
-            (void)mu_setup_machine_run((const char *[]){"systemctl", "restart",
-                                                        service->name, NULL},
-                                       true);
+            (void)mu_setup_machine_systemctl("restart", service->name);
         }
     }
     mu_tool_say(machine->tool, "All changes were rolled back; this machine is "

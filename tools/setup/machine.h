@@ -120,4 +120,7 @@ void mu_setup_machine_ignore_signals(void);
  * or -1. */
 int mu_setup_machine_run(const char *const *argv, bool is_quiet);
 
+/* Runs "systemctl VERB UNIT" without output. Returns whether it succeeded. */
+bool mu_setup_machine_systemctl(const char *verb, const char *unit);
+
 #endif /* MU_TOOLS_SETUP_MACHINE_H */

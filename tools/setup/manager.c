@@ -50,20 +50,14 @@ mu_setup_manager_is_installed(struct mu_tool *tool,
                               const struct mu_setup_manager *manager)
 {
     return !is_alias(manager) &&
-           access(mu_text_make(&tool->arena, "%s/cibadmin", manager->programs),
-                  X_OK) == 0 &&
-           mu_setup_machine_run((const char *[]){"systemctl", "cat",
-                                                 manager->service, NULL},
-                                true) == 0;
+           access(mu_text_make(&tool->arena, "%s/cibadmin", manager->programs), X_OK) == 0 &&
+           mu_setup_machine_systemctl("cat", manager->service);
 }
 
 bool
 mu_setup_manager_is_active(const struct mu_setup_manager *manager)
 {
-    return !is_alias(manager) &&
-           mu_setup_machine_run((const char *[]){"systemctl", "-q", "is-active",
-                                                 manager->service, NULL},
-                                true) == 0;
+    return !is_alias(manager) && mu_setup_machine_systemctl("is-active", manager->service);
 }
 
 static int

@@ -12,7 +12,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/machines.h"
-#include "tools/setup/machine.h"
+#include "tools/common/host/local_settings.h"
 
 enum { RELOAD_MS = 60000, PAUSE_US = 200000 };
 
@@ -44,12 +44,8 @@ static bool
 is_listed(struct mu_tool *tool, const char *node)
 {
     struct mu_ringconf conf = {0};
-    char *text;
-    size_t size;
 
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0) {
-        mu_ringconf_read(&tool->arena, text, &conf);
-    }
+    (void)mu_local_settings_read_corosync(tool, &conf);
     return mu_ringconf_find(&conf, node) != NULL;
 }
 
@@ -106,14 +102,20 @@ static int
 ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
 {
     const struct mu_node_query query = query_of(tool, change);
-    struct mu_connection *ipc;
-    int code = mu_client_open(tool, &ipc);
 
-    if (!code) {
-        code = mu_machines_ask(tool, ipc, &query, ret_machines);
-        mu_connection_close(ipc);
-    }
-    return code;
+    return mu_machines_query(tool, &query, ret_machines);
+}
+
+/* Sends 'change' to all members. Returns 0 if each of them accepts it, or -EIO. */
+static int
+send_all(struct mu_tool *tool, const json_t *change, const char *absent, struct mu_errbuf *err)
+{
+    json_auto_t *machines = NULL;
+
+    return ask(tool, change, &machines) || json_array_size(machines) == 0 ||
+                   has_problem(machines, absent, err)
+               ? -EIO
+               : 0;
 }
 
 int
@@ -123,8 +125,7 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent,
     json_t *result = NULL;
     const json_t *one;
     size_t i;
-    int code =
-        mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &result);
+    int code = mu_client_get(tool, "nodes", &result);
 
     mu_errbuf_set(err, "musterd on this node is not responding");
     json_array_foreach(json_object_get(result, "nodes"), i, one)
@@ -146,31 +147,19 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent,
 int
 mu_setup_members_dismiss(struct mu_tool *tool, const char *name, struct mu_errbuf *err)
 {
-    json_t *machines = NULL;
-    json_t *wish = json_pack("{s:s}", "leave", name);
-    int code = ask(tool, wish, &machines);
-    int error;
+    json_auto_t *leave = json_pack("{s:s}", "leave", name);
 
     mu_errbuf_set(err, "musterd on this node is not responding");
-    error = code || has_problem(machines, NULL, err) ? -EIO : 0;
-    json_decref(machines);
-    json_decref(wish);
-    return error;
+    return send_all(tool, leave, NULL, err);
 }
 
 int
 mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err)
 {
-    json_t *machines = NULL;
-    json_t *test = json_pack("{s:b}", "stop", 0);
-    bool is_able;
+    json_auto_t *test = json_pack("{s:b}", "stop", 0);
 
     mu_errbuf_set(err, "musterd on this node cannot reach the other nodes");
-    is_able = ask(tool, test, &machines) == MU_TOOL_OK &&
-              !has_problem(machines, NULL, err);
-    json_decref(machines);
-    json_decref(test);
-    return is_able ? 0 : -EIO;
+    return send_all(tool, test, NULL, err);
 }
 
 /* The answers are not read: the local daemon may have left before they come. */
@@ -186,20 +175,6 @@ mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
     json_decref(result);
     json_decref(stop);
     return code;
-}
-
-/* Has every member change its file. */
-static int
-files_change(struct mu_tool *tool, const struct mu_setup_members_change *change,
-             struct mu_errbuf *err)
-{
-    json_t *machines = NULL;
-    bool is_done = ask(tool, change->change, &machines) == MU_TOOL_OK &&
-                   json_array_size(machines) > 0 &&
-                   !has_problem(machines, change->absent, err);
-
-    json_decref(machines);
-    return is_done ? 0 : -EIO;
 }
 
 /* Corosync is busy while it forms a ring, which a quorum device prolongs. */
@@ -245,7 +220,7 @@ mu_setup_members_change(struct mu_tool *tool,
     (void)json_object_set(change->change, "change", name);
     (void)json_object_set_new(change->undo, "undoes", name);
     if (!error) {
-        error = files_change(tool, change, err);
+        error = send_all(tool, change->change, change->absent, err);
         if (!error && change->before_reload) {
             error = change->before_reload(tool, change->context, err);
         }

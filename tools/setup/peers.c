@@ -89,7 +89,7 @@ bool
 mu_setup_peers_wait_stopped(struct mu_tool *tool,
                             const struct mu_ringconf *conf)
 {
-    int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : STOP_MS;
+    int64_t wait_ms = mu_tool_timeout_ms(tool, STOP_MS);
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
     const char *running;
 

@@ -36,7 +36,7 @@ mu_setup_remote_check_none(struct mu_tool *tool)
 static int
 release_wait(struct mu_tool *tool)
 {
-    int64_t end_ms = mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : RELEASE_MS);
+    int64_t end_ms = mu_tool_now_ms() + mu_tool_timeout_ms(tool, RELEASE_MS);
     json_t *status;
 
     while ((status = mu_setup_machine_status(tool))) {

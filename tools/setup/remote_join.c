@@ -41,8 +41,7 @@ struct join {
 static bool
 systemctl(const char *verb)
 {
-    return mu_setup_machine_run(
-               (const char *[]){"systemctl", "-q", verb, MU_SETUP_REMOTE_UNIT, NULL}, true) == 0;
+    return mu_setup_machine_systemctl(verb, MU_SETUP_REMOTE_UNIT);
 }
 
 /* Returns the name under which this machine is online, which need not be its host name; or null. */
@@ -180,7 +179,7 @@ static int
 online_wait(struct join *join)
 {
     struct mu_tool *tool = join->tool;
-    int64_t end_ms = mu_tool_now_ms() + (tool->timeout_ms >= 0 ? tool->timeout_ms : ONLINE_MS);
+    int64_t end_ms = mu_tool_now_ms() + mu_tool_timeout_ms(tool, ONLINE_MS);
 
     while (!online_name(tool)) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {

@@ -115,7 +115,7 @@ mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml)
 int
 mu_setup_remote_stage_wait(struct mu_tool *tool)
 {
-    int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : ONLINE_MS;
+    int64_t wait_ms = mu_tool_timeout_ms(tool, ONLINE_MS);
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
     const char *offline;
 

@@ -11,6 +11,7 @@
 #include "doc/doc.h"
 #include "model/config.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/setup/archive.h"
@@ -181,8 +182,7 @@ secret_write(struct mu_tool *tool, struct restore *restore, char *path,
     }
     error = mu_tool_write_file(path, file->data, file->size);
     if (error) {
-        return mu_tool_fail(tool, "cannot write \"%s\": %s", path,
-                            strerror(-error));
+        return mu_error_file(tool, "write", path, error);
     }
     *mu_vec_add(&tool->arena, &restore->created) = path;
     return MU_TOOL_OK;
@@ -310,8 +310,8 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
 static int
 finish(struct mu_tool *tool, struct restore *restore)
 {
-    const char *missing = mu_setup_machine_wait_nodes(
-        &restore->machine, tool->timeout_ms >= 0 ? tool->timeout_ms : NODES_MS);
+    const char *missing =
+        mu_setup_machine_wait_nodes(&restore->machine, mu_tool_timeout_ms(tool, NODES_MS));
 
     if (mu_setup_machine_is_interrupted()) {
         return mu_tool_fail(tool, "interrupted: this node is running, but the "

@@ -15,6 +15,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/snapshot.h"
+#include "tools/common/host/local_settings.h"
 #include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"
@@ -37,12 +38,8 @@ cluster_read(struct mu_tool *tool)
     struct cluster cluster = {.policy.disk_device = MU_CONFIG_NONE};
     struct mu_state *state;
     uint32_t coordinator;
-    char *text = NULL;
-    size_t size;
 
-    if (mu_tool_read_file(tool, MU_SETUP_CONF, &text, &size) == 0) {
-        mu_ringconf_read(&tool->arena, text, &cluster.conf);
-    }
+    (void)mu_local_settings_read_corosync(tool, &cluster.conf);
     cluster.snapshot = mu_snapshot_try(tool, ASK_MS, &state, &coordinator);
     if (cluster.snapshot) {
         cluster.policy =

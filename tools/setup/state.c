@@ -92,11 +92,8 @@ mu_setup_state_stop_daemon(struct mu_tool *tool)
     int64_t end_ms;
     int fd;
 
-    (void)mu_setup_machine_run(
-        (const char *[]){"systemctl", "stop", "musterd", NULL}, true);
-    end_ms = mu_tool_now_ms() + (!daemon_signal()        ? ASK_MS
-                                 : tool->timeout_ms >= 0 ? tool->timeout_ms
-                                                         : STOP_MS);
+    (void)mu_setup_machine_systemctl("stop", "musterd");
+    end_ms = mu_tool_now_ms() + (!daemon_signal() ? ASK_MS : mu_tool_timeout_ms(tool, STOP_MS));
     while ((fd = lock_take(directory)) == -EWOULDBLOCK) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return mu_tool_fail(tool, "musterd has not stopped; run \"muster "

@@ -48,19 +48,11 @@ struct web {
     json_t *steps; /* What was done; in a dry run, what would be. */
 };
 
-static bool
-systemctl(const char *verb, const char *unit)
-{
-    const char *const argv[] = {"systemctl", "-q", verb, unit, NULL};
-
-    return mu_setup_machine_run(argv, true) == 0;
-}
-
 static void
 unit_query(struct web *web)
 {
-    web->is_enabled = systemctl("is-enabled", UNIT);
-    web->is_active = systemctl("is-active", UNIT);
+    web->is_enabled = mu_setup_machine_systemctl("is-enabled", UNIT);
+    web->is_active = mu_setup_machine_systemctl("is-active", UNIT);
 }
 
 /* Records a step. Returns whether to take it. */
@@ -89,13 +81,10 @@ file_write(struct web *web, const char *path, const char *text, bool is_secret)
 static int
 options_store(struct web *web, const char *text)
 {
-    int error;
-
     if (access(OPTIONS_PATH, F_OK) < 0) {
         return file_write(web, OPTIONS_PATH, text, false);
     }
-    error = mu_tool_write_file(OPTIONS_PATH, text, strlen(text));
-    return error ? mu_error_file(web->tool, "write", OPTIONS_PATH, error) : MU_TOOL_OK;
+    return mu_tool_save(web->tool, OPTIONS_PATH, text, strlen(text));
 }
 
 /* ---- Names ---------------------------------------------------------------------------- */
@@ -265,10 +254,11 @@ probe(struct web *web)
         return "it is disabled";
     }
     if (!web->is_active) {
-        return systemctl("is-failed", UNIT) ? UNIT " has failed (see \"journalctl -u muster-web\")"
-                                            : UNIT " is not running";
+        return mu_setup_machine_systemctl("is-failed", UNIT) ? UNIT
+                   " has failed (see \"journalctl -u muster-web\")"
+                                                             : UNIT " is not running";
     }
-    if (!systemctl("is-active", LOGIN_UNIT)) {
+    if (!mu_setup_machine_systemctl("is-active", LOGIN_UNIT)) {
         return LOGIN_UNIT " is not running";
     }
     return mu_setup_web_tls_probe(web->arena, web->options.page, web->certificate.fingerprint);
@@ -409,8 +399,8 @@ options_choose(struct web *web)
 static bool
 unit_restart(void)
 {
-    (void)systemctl("reset-failed", UNIT); /* Also resets the limit on starts. */
-    return systemctl("restart", UNIT);
+    (void)mu_setup_machine_systemctl("reset-failed", UNIT); /* Also resets the limit on starts. */
+    return mu_setup_machine_systemctl("restart", UNIT);
 }
 
 /* Returns what muster-web has logged since 'since_ms' about its failure. */
@@ -447,7 +437,7 @@ start(struct web *web)
         return MU_TOOL_OK;
     }
     is_restored = options_store(web, web->options.file) == MU_TOOL_OK &&
-                  (was_active ? unit_restart() : systemctl("stop", UNIT));
+                  (was_active ? unit_restart() : mu_setup_machine_systemctl("stop", UNIT));
     return mu_tool_fail(web->tool,
                         "cannot enable the web console: %s; %s; see \"journalctl -u muster-web\"",
                         problem,
@@ -473,7 +463,7 @@ enable(struct web *web)
         code = start(web);
     }
     if (!code && !web->is_enabled && step(web, "enable " UNIT)) {
-        web->is_enabled = systemctl("enable", UNIT);
+        web->is_enabled = mu_setup_machine_systemctl("enable", UNIT);
         code = web->is_enabled ? MU_TOOL_OK
                                : mu_tool_fail(web->tool,
                                               "the web console runs, but will not start at boot; "
@@ -509,10 +499,13 @@ disable(struct web *web)
         if (had_page && web->is_active && step(web, "restart " UNIT " for metrics only")) {
             is_done = unit_restart();
         }
-    } else if ((web->is_active || web->is_enabled || systemctl("is-active", LOGIN_UNIT)) &&
+    } else if ((web->is_active || web->is_enabled ||
+                mu_setup_machine_systemctl("is-active", LOGIN_UNIT)) &&
                step(web, "stop and disable " UNIT " and " LOGIN_UNIT)) {
-        is_done = systemctl("stop", UNIT) && systemctl("disable", UNIT) &&
-                  systemctl("stop", LOGIN_UNIT) && systemctl("disable", LOGIN_UNIT);
+        is_done = mu_setup_machine_systemctl("stop", UNIT) &&
+                  mu_setup_machine_systemctl("disable", UNIT) &&
+                  mu_setup_machine_systemctl("stop", LOGIN_UNIT) &&
+                  mu_setup_machine_systemctl("disable", LOGIN_UNIT);
     }
     if (!is_done) {
         return mu_tool_fail(web->tool, "cannot %s " UNIT "; see \"systemctl status muster-web\"",
@@ -554,7 +547,7 @@ web_read(struct web *web)
         return mu_tool_fail(tool, "this command requires systemd; to start muster-web in another "
                                   "way, see muster-web(8)");
     }
-    if (!systemctl("cat", UNIT)) {
+    if (!mu_setup_machine_systemctl("cat", UNIT)) {
         return mu_tool_fail(tool, "muster-web is not installed; install the package muster-web");
     }
     if (!mu_nss_find_group("muster-view", &gid) || !mu_nss_find_user("muster-web", &user)) {

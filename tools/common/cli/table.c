@@ -5,6 +5,7 @@
 
 #include "base/panic.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/tool.h"
 
 enum { GAP = 2, LENGTH_MIN = 20, WRAPPED_LINES_MAX = 6 };
 
@@ -197,4 +198,36 @@ mu_table_length(const char *text)
         }
     }
     return length;
+}
+
+struct mu_table
+mu_table_make(struct mu_tool *tool, unsigned columns_count)
+{
+    return (struct mu_table){.arena = &tool->arena,
+                             .columns_count = columns_count,
+                             .dispensable = columns_count,
+                             .width = tool->width,
+                             .is_color = tool->is_color};
+}
+
+void
+mu_table_add_heading(struct mu_table *table, unsigned indent,
+                     const char *const *names)
+{
+    struct mu_table_row *row = mu_table_add(table);
+
+    *row = (struct mu_table_row){.indent = indent, .is_heading = true};
+    for (unsigned i = 0; i < table->columns_count; i++) {
+        row->cells[i].text = names[i];
+    }
+}
+
+void
+mu_table_print(const struct mu_table *table)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, table->arena);
+    mu_table_write(table, &text);
+    mu_output_print(text.data);
 }

@@ -64,4 +64,16 @@ void mu_table_wrap(const char *what, unsigned column, unsigned indent,
 /* Returns how many columns 'text' takes; null takes none. */
 unsigned mu_table_length(const char *text);
 
+struct mu_tool;
+
+/* Returns an empty table for the terminal of 'tool', in which no column is dispensable. */
+struct mu_table mu_table_make(struct mu_tool *tool, unsigned columns_count);
+
+/* Appends the row that names the columns; 'names' has one string for each column. */
+void mu_table_add_heading(struct mu_table *table, unsigned indent,
+                          const char *const *names);
+
+/* Writes all rows to standard output. */
+void mu_table_print(const struct mu_table *table);
+
 #endif /* MU_TOOLS_COMMON_TABLE_H */

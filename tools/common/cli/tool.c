@@ -17,6 +17,7 @@
 #include "base/encoding.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "model/names.h"
 #include "show/diagnostic.h"
 #include "sys/atomic_file.h"
@@ -394,6 +395,15 @@ mu_tool_write_file(const char *path, const char *text, size_t size)
 }
 
 int
+mu_tool_save(const struct mu_tool *tool, const char *path, const char *text, size_t size)
+{
+    int error = mu_tool_write_file(path, text, size);
+
+    return error ? mu_tool_fail(tool, "cannot write \"%s\": %s", path, strerror(-error))
+                 : MU_TOOL_OK;
+}
+
+int
 mu_tool_write_over(const char *path, const char *text, size_t size)
 {
     int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
@@ -450,4 +460,13 @@ int64_t
 mu_tool_now_ms(void)
 {
     return mu_clock_wall_ms();
+}
+
+const char *
+mu_tool_format_span(struct mu_arena *arena, int64_t ms)
+{
+    char *text = mu_arena_new(arena, char, MU_TIME_SIZE);
+
+    mu_time_span(ms, text);
+    return text;
 }

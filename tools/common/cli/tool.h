@@ -201,4 +201,18 @@ mu_tool_span(const char *text, size_t size)
     return (struct mu_span){(const unsigned char *)text, size};
 }
 
+/* Returns --timeout, or 'default_ms' if it was not given. */
+static inline int64_t
+mu_tool_timeout_ms(const struct mu_tool *tool, int64_t default_ms)
+{
+    return tool->timeout_ms >= 0 ? tool->timeout_ms : default_ms;
+}
+
+/* As mu_tool_write_file(), but reports the error. Returns an exit code. */
+MU_NODISCARD int mu_tool_save(const struct mu_tool *tool, const char *path, const char *text,
+                              size_t size);
+
+/* Returns a duration as mu_time_span() formats it. */
+const char *mu_tool_format_span(struct mu_arena *arena, int64_t ms);
+
 #endif /* MU_TOOLS_COMMON_TOOL_H */

@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "base/time.h"
 #include "client/connection.h"
 #include "model/ringconf.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/tool_past.h"
 #include "tools/common/host/local_daemon.h"
+#include "tools/common/host/local_settings.h"
 
 enum {
     TIMEOUT_MS = 30000,
@@ -44,15 +44,9 @@ static bool
 is_alone(struct mu_tool *tool)
 {
     struct mu_ringconf conf;
-    char *text = NULL;
-    size_t size;
 
-    if (getenv("MUSTER_SOCKET") ||
-        mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size)) {
-        return false;
-    }
-    mu_ringconf_read(&tool->arena, text, &conf);
-    return mu_ringconf_is_example(&conf);
+    return !getenv("MUSTER_SOCKET") && mu_local_settings_read_corosync(tool, &conf) &&
+           mu_ringconf_is_example(&conf);
 }
 
 int
@@ -88,22 +82,57 @@ mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
 }
 
 int
-mu_client_ask(struct mu_tool *tool, json_t *request, json_t **ret_result)
+mu_client_call(struct mu_tool *tool, json_t *request, int64_t timeout_ms,
+               struct mu_client_answer *answer)
 {
-    struct mu_client_answer answer = {0};
     struct mu_connection *ipc = NULL;
-    int code = tool->past ? tool->past->ask(tool, mu_field_text(request, "request"), ret_result)
-                          : mu_client_open(tool, &ipc);
+    int code = mu_client_open(tool, &ipc);
 
-    if (code || tool->past) {
+    if (code) {
         json_decref(request);
         return code;
     }
-    code = mu_client_ask_on(tool, ipc, request,
-                            tool->timeout_ms >= 0 ? tool->timeout_ms
-                                                  : (int64_t)TIMEOUT_MS,
-                            &answer);
+    code = mu_client_ask_on(tool, ipc, request, timeout_ms, answer);
     mu_connection_close(ipc);
+    return code;
+}
+
+int
+mu_client_subscribe(struct mu_tool *tool, int64_t timeout_ms, struct mu_connection **ret_ipc)
+{
+    struct mu_client_answer answer = {0};
+    int code = mu_client_open(tool, ret_ipc);
+
+    if (code) {
+        return code;
+    }
+    code = mu_client_ask_on(tool, *ret_ipc, json_pack("{s:s}", "request", "events"), timeout_ms,
+                            &answer);
+    json_decref(answer.result);
+    if (code) {
+        mu_connection_close(*ret_ipc);
+    }
+    return code;
+}
+
+int
+mu_client_get(struct mu_tool *tool, const char *name, json_t **ret_result)
+{
+    return mu_client_ask(tool, json_pack("{s:s}", "request", name), ret_result);
+}
+
+int
+mu_client_ask(struct mu_tool *tool, json_t *request, json_t **ret_result)
+{
+    struct mu_client_answer answer = {0};
+    int code;
+
+    if (tool->past) {
+        code = tool->past->ask(tool, mu_field_text(request, "request"), ret_result);
+        json_decref(request);
+        return code;
+    }
+    code = mu_client_call(tool, request, mu_tool_timeout_ms(tool, TIMEOUT_MS), &answer);
     if (!code) {
         *ret_result = answer.result;
     }
@@ -256,10 +285,7 @@ warn_of_failures(struct mu_tool *tool)
 
     json_array_foreach(json_object_get(status, "problems"), i, one)
     {
-        const char *since = mu_field_text(one, "since");
-        int64_t since_ms;
-
-        if (since && mu_time_parse(since, &since_ms) == 0 && since_ms >= tool->started_ms &&
+        if (mu_field_time_or(one, "since", INT64_MIN) >= tool->started_ms &&
             mu_field_text(one, "node") && is_resource(status, mu_field_text(one, "what"))) {
             more += first != NULL;
             first = first ? first : one;
@@ -307,9 +333,8 @@ mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle)
     if (code) {
         return code;
     }
-    code = mu_client_ask_on(
-        tool, ipc, json_pack("{s:s}", "request", "wait"),
-        tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)SETTLE_MS, &answer);
+    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "wait"),
+                            mu_tool_timeout_ms(tool, SETTLE_MS), &answer);
     mu_connection_close(ipc);
     json_decref(answer.result);
     *ret_is_idle = code == MU_TOOL_OK;

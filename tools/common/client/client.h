@@ -77,4 +77,15 @@ MU_NODISCARD int mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle);
  * '*ret_refusal' is the reason, or null if the daemon cannot tell. Prints nothing. */
 bool mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refusal);
 
+/* As mu_client_ask(), for a request without fields. */
+MU_NODISCARD int mu_client_get(struct mu_tool *tool, const char *name, json_t **ret_result);
+
+/* As mu_client_ask_on(), on a connection of its own. */
+MU_NODISCARD int mu_client_call(struct mu_tool *tool, json_t *request, int64_t timeout_ms,
+                                struct mu_client_answer *answer);
+
+/* Opens a connection that receives events. On failure there is no connection to close. */
+MU_NODISCARD int mu_client_subscribe(struct mu_tool *tool, int64_t timeout_ms,
+                                     struct mu_connection **ret_ipc);
+
 #endif /* MU_TOOLS_COMMON_CLIENT_H */

@@ -19,8 +19,7 @@ int
 mu_live_status(struct mu_tool *tool, json_t **ret_status)
 {
     *ret_status = NULL;
-    return mu_client_ask(tool, json_pack("{s:s}", "request", "status"),
-                         ret_status);
+    return mu_client_get(tool, "status", ret_status);
 }
 
 const json_t *
@@ -178,17 +177,14 @@ mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
     int64_t end_ms = mu_tool_now_ms() + timeout_ms;
     struct mu_client_answer answer = {0};
     struct mu_connection *ipc;
-    int code = mu_client_open(tool, &ipc);
+    /* Events first, so that none is missed. */
+    int code = mu_client_subscribe(tool, ANSWER_MS, &ipc);
 
     *ret_status = NULL;
     *ret_is_enough = false;
     if (code) {
         return code;
     }
-    /* Events first, so that none is missed. */
-    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "events"),
-                            ANSWER_MS, &answer);
-    json_decref(answer.result);
     while (!code) {
         struct mu_errbuf err = {0};
         char *event = NULL;

@@ -166,3 +166,16 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
     *ret_machines = machines;
     return MU_TOOL_OK;
 }
+
+int
+mu_machines_query(struct mu_tool *tool, const struct mu_node_query *query, json_t **ret_machines)
+{
+    struct mu_connection *ipc;
+    int code = mu_client_open(tool, &ipc);
+
+    if (!code) {
+        code = mu_machines_ask(tool, ipc, query, ret_machines);
+        mu_connection_close(ipc);
+    }
+    return code;
+}

@@ -30,4 +30,8 @@ MU_NODISCARD int mu_machines_ask(struct mu_tool *tool,
                                  const struct mu_node_query *query,
                                  json_t **ret_machines);
 
+/* As mu_machines_ask(), on a connection of its own. */
+MU_NODISCARD int mu_machines_query(struct mu_tool *tool, const struct mu_node_query *query,
+                                   json_t **ret_machines);
+
 #endif /* MU_TOOLS_COMMON_MACHINES_H */

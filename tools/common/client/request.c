@@ -9,7 +9,7 @@
 int
 mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs)
 {
-    json_t *request;
+    json_auto_t *request = NULL;
     json_t *result = NULL;
     int code;
 
@@ -23,17 +23,11 @@ mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs
         }
     }
     code = mu_no_primary_before_wish(tool, request);
-    if (!code && tool->is_dry_run) {
-        code = mu_request_preview_show(tool, request);
-        json_decref(request);
-        return code;
-    }
-    if (code) {
-        json_decref(request);
-        return code;
+    if (code || tool->is_dry_run) {
+        return code ? code : mu_request_preview_show(tool, request);
     }
     mu_client_sign(tool, request);
-    code = mu_client_ask(tool, request, &result);
+    code = mu_client_ask(tool, json_incref(request), &result);
     if (code) {
         return code;
     }

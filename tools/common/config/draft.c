@@ -78,9 +78,7 @@ mu_draft_read(struct mu_tool *tool, const char *folder,
 static int
 write_one(struct mu_tool *tool, const char *path, struct mu_span text)
 {
-    int error = mu_tool_write_file(path, (const char *)text.data, text.size);
-
-    return error ? mu_error_file(tool, "write", path, error) : MU_TOOL_OK;
+    return mu_tool_save(tool, path, (const char *)text.data, text.size);
 }
 
 int

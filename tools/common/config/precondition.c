@@ -97,14 +97,13 @@ const char *
 mu_precondition_time(struct mu_tool *tool, const json_t *revision)
 {
     const char *at = mu_field_text(revision, "at");
-    char span[MU_TIME_SIZE];
     int64_t at_ms;
 
     if (!at || tool->is_utc || mu_time_parse(at, &at_ms) < 0) {
         return at ? at : "?";
     }
-    mu_time_span(mu_tool_now_ms() - at_ms, span);
-    return mu_text_make(&tool->arena, "%s ago", span);
+    return mu_text_make(&tool->arena, "%s ago",
+                        mu_tool_format_span(&tool->arena, mu_tool_now_ms() - at_ms));
 }
 
 int
@@ -115,7 +114,7 @@ mu_precondition_report(struct mu_tool *tool, const char *since)
     const json_t *one;
     size_t i;
 
-    if (mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"), &answer) != MU_TOOL_OK) {
+    if (mu_client_get(tool, "revisions", &answer) != MU_TOOL_OK) {
         return MU_TOOL_MOVED;
     }
     current = mu_field_text(answer, "current");

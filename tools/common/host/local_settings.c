@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "model/ringconf.h"
+
 const struct mu_settings *
 mu_local_settings_read(struct mu_tool *tool)
 {
@@ -16,4 +18,17 @@ mu_local_settings_read(struct mu_tool *tool)
         mu_tool_warn(tool, MU_SETTINGS_PATH ": %s", err.text);
     }
     return settings;
+}
+
+bool
+mu_local_settings_read_corosync(struct mu_tool *tool, struct mu_ringconf *ret_conf)
+{
+    char *text;
+    size_t size;
+
+    if (mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size)) {
+        return false;
+    }
+    mu_ringconf_read(&tool->arena, text, ret_conf);
+    return true;
 }

@@ -218,8 +218,7 @@ mu_no_primary_before_leaving(struct mu_tool *tool)
     if (is_told(tool)) {
         now = mu_snapshot_try(tool, LOOK_MS, &state, &coordinator);
     }
-    if (!now ||
-        mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &nodes)) {
+    if (!now || mu_client_get(tool, "nodes", &nodes)) {
         return MU_TOOL_OK;
     }
     local = mu_field_text(nodes, "local");

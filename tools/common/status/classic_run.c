@@ -9,7 +9,6 @@
 #include "base/field.h"
 #include "base/time.h"
 #include "doc/doc.h"
-#include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/tool_past.h"
 #include "tools/common/client/client.h"
@@ -134,7 +133,7 @@ mu_classic_run_read(struct mu_tool *tool, struct mu_classic *classic,
         }
         return make(tool, tool->file, mu_tool_span(text, size), &origin, classic);
     }
-    code = mu_client_ask(tool, json_pack("{s:s}", "request", "cib"), &answer);
+    code = mu_client_get(tool, "cib", &answer);
     if (code) {
         return code;
     }
@@ -222,7 +221,6 @@ print(struct mu_tool *tool, const struct mu_classic_call *call,
       const struct mu_text_buffer *text)
 {
     const char *path = call->output;
-    int error;
 
     if (!path) {
         if (call->is_xml) {
@@ -232,6 +230,5 @@ print(struct mu_tool *tool, const struct mu_classic_call *call,
         }
         return MU_TOOL_OK;
     }
-    error = mu_tool_write_file(path, text->data, text->length);
-    return error ? mu_error_file(tool, "write", path, error) : MU_TOOL_OK;
+    return mu_tool_save(tool, path, text->data, text->length);
 }

@@ -42,16 +42,12 @@ mu_override_text_write(const json_t *status,
                              .dispensable = 2,
                              .width = view->width,
                              .is_color = view->is_color};
-    const char *now = mu_field_text(status, "now");
-    int64_t now_ms = 0;
+    int64_t now_ms = mu_field_time_or(status, "now", 0);
     const json_t *one;
     size_t i;
 
     if (json_array_size(overrides) == 0) {
         return;
-    }
-    if (now && mu_time_parse(now, &now_ms) < 0) {
-        now_ms = 0;
     }
     mu_table_paint(view->is_color, MU_TABLE_BOLD, "OVERRIDES", text);
     mu_text_buffer_append(text, "\n", 1);

@@ -86,7 +86,7 @@ ask(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **argv)
     struct mu_client_answer hello = {0};
     struct mu_client_answer answer = {0};
     json_t *request = json_pack("{s:s}", "request", argv[0]);
-    int64_t timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : ANSWER_MS;
+    int64_t timeout_ms = mu_tool_timeout_ms(tool, ANSWER_MS);
     const json_t *kind;
     int code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "hello"),
                                 timeout_ms, &hello);

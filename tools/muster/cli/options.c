@@ -239,7 +239,6 @@ mu_muster_options_save(struct mu_tool *tool, int argc, char **argv)
     const char *path =
         mu_session_home(tool, "XDG_CONFIG_HOME", ".config", "options");
     const char *text = text_of(tool);
-    int error;
 
     if (!path) {
         return mu_tool_fail(tool, "cannot save options: no usable directory; "
@@ -249,8 +248,7 @@ mu_muster_options_save(struct mu_tool *tool, int argc, char **argv)
     if (!text) {
         return MU_TOOL_OK;
     }
-    error = mu_tool_write_file(path, text, strlen(text));
-    return error ? mu_error_file(tool, "write", path, error) : MU_TOOL_OK;
+    return mu_tool_save(tool, path, text, strlen(text));
 }
 
 int

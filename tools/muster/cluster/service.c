@@ -75,7 +75,7 @@ mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
 static int
 startup_wait(struct mu_tool *tool, int argc, char **argv)
 {
-    int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : STARTUP_MS;
+    int64_t wait_ms = mu_tool_timeout_ms(tool, STARTUP_MS);
     int64_t end_ms;
     struct mu_connection *ipc;
 

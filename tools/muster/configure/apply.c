@@ -267,11 +267,7 @@ step_row(struct mu_tool *tool, const struct step *step, struct mu_table *table)
 static void
 tell_text(struct mu_tool *tool, const struct report *report)
 {
-    struct mu_table planned = {.arena = &tool->arena,
-                               .columns_count = 3,
-                               .dispensable = 3,
-                               .width = tool->width,
-                               .is_color = tool->is_color};
+    struct mu_table planned = mu_table_make(tool, 3);
     struct mu_table other = planned;
     struct mu_text_buffer text;
 

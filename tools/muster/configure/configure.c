@@ -27,6 +27,7 @@
 #include "tools/common/config/validate.h"
 #include "tools/common/config/xml.h"
 #include "tools/common/host/accounts.h"
+#include "tools/common/host/local_settings.h"
 #include "tools/muster/cli/json_result.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/configure/declare.h"
@@ -280,7 +281,6 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
     struct mu_text_buffer text;
     struct mu_cib_edit edit;
     int code;
-    int error;
 
     argc -= is_xml ? 1 : 0;
     argv += is_xml ? 1 : 0;
@@ -309,10 +309,7 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
     if (strcmp(argv[argc - 1], "-") == 0) {
         return mu_json_result_text(tool, is_xml ? "xml" : "crm", text.data);
     }
-    error = mu_tool_write_file(argv[argc - 1], text.data ? text.data : "",
-                               text.length);
-    return error ? mu_error_file(tool, "write", argv[argc - 1], error)
-                 : MU_TOOL_OK;
+    return mu_tool_save(tool, argv[argc - 1], text.data ? text.data : "", text.length);
 }
 
 /* Tells whether a text of the crm language holds comments at most. */
@@ -549,14 +546,11 @@ witness_guard(const struct mu_cib_edit *edit)
     struct mu_doc *before;
     const char *witness;
     bool is_old = false;
-    char *text;
-    size_t size;
 
     if ((tool->file && !tool->shadow) || !(witness = witness_of(&tool->arena, edit->doc)) ||
-        mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size)) {
+        !mu_local_settings_read_corosync(tool, &conf)) {
         return MU_TOOL_OK;
     }
-    mu_ringconf_read(&tool->arena, text, &conf);
     mu_report_init(&report, &tool->arena);
     mu_lease_check_witness(&conf, witness, &report);
     if (report.count == 0) {

@@ -25,7 +25,7 @@ writers_fetch(const struct mu_cib_edit *edit, struct mu_writers *ret_writers)
     int code = MU_TOOL_OK;
 
     if (edit->has_writers) {
-        code = mu_client_ask(tool, json_pack("{s:s}", "request", "writers"), &result);
+        code = mu_client_get(tool, "writers", &result);
     } else if (tool->draft || tool->shadow) {
         result = mu_client_try("writers");
     }

@@ -158,9 +158,8 @@ stop(struct mu_tool *tool, struct running *running)
     if (code) {
         return code;
     }
-    code = mu_live_wait(
-        tool, tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)STOP_WAIT_MS,
-        is_enough, running, &status, &is_done);
+    code = mu_live_wait(tool, mu_tool_timeout_ms(tool, STOP_WAIT_MS), is_enough, running, &status,
+                        &is_done);
     for (unsigned i = 0; i < running->count && !code; i++) {
         const char *reason = mu_live_reason(status, running->ids[i]);
 

@@ -150,7 +150,6 @@ mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_text_buffer text;
     struct mu_cib_edit edit;
-    int error;
     int code;
 
     if (argc > 0 && strcmp(argv[0], "dot") != 0) {
@@ -175,8 +174,5 @@ mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
     if (argc < 2 || strcmp(argv[1], "-") == 0) {
         return mu_json_result_text(tool, "dot", text.data);
     }
-    error = mu_tool_write_file(argv[1], text.data, text.length);
-    return error ? mu_tool_fail(tool, "cannot write \"%s\": %s", argv[1],
-                                strerror(-error))
-                 : MU_TOOL_OK;
+    return mu_tool_save(tool, argv[1], text.data, text.length);
 }

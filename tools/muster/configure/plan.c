@@ -28,26 +28,16 @@ struct load {
 static void
 write_plan(struct mu_tool *tool, const json_t *plan)
 {
-    struct mu_table table = {.arena = &tool->arena,
-                             .columns_count = 4,
-                             .dispensable = 4,
-                             .width = tool->width,
-                             .is_color = tool->is_color};
+    struct mu_table table = mu_table_make(tool, 4);
     const json_t *flights = json_object_get(plan, "flights");
-    const char *now = mu_field_text(plan, "now");
-    struct mu_text_buffer text;
-    int64_t now_ms = 0;
+    int64_t now_ms = mu_field_time_or(plan, "now", 0);
     const json_t *one;
     size_t i;
 
-    if (now && mu_time_parse(now, &now_ms)) {
-        now_ms = 0;
-    }
     json_array_foreach(flights, i, one)
     {
         struct mu_table_row *row = mu_table_add(&table);
         const char *since = mu_field_text(one, "since");
-        char span[MU_TIME_SIZE];
         int64_t since_ms;
 
         row->indent = 2;
@@ -56,9 +46,8 @@ write_plan(struct mu_tool *tool, const json_t *plan)
         row->cells[2].text = mu_field_text(one, "node");
         row->cells[3].text = "running";
         if (since && mu_time_parse(since, &since_ms) == 0) {
-            mu_time_span(now_ms - since_ms, span);
-            row->cells[3].text =
-                mu_text_make(&tool->arena, "running for %s", span);
+            row->cells[3].text = mu_text_make(&tool->arena, "running for %s",
+                                              mu_tool_format_span(&tool->arena, now_ms - since_ms));
         }
     }
     json_array_foreach(json_object_get(plan, "actions"), i, one)
@@ -86,20 +75,17 @@ write_plan(struct mu_tool *tool, const json_t *plan)
             mu_table_add(&table)->cells[3].text = mu_text_make(&tool->arena, "after %s", wait);
         }
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_table_write(&table, &text);
+    mu_table_print(&table);
     if (table.rows.count == 0) {
-        mu_text_buffer_add(&text, "no actions are in progress or planned\n");
+        mu_output_line("no actions are in progress or planned");
     }
-    mu_output_print(text.data);
 }
 
 static int
 show_plan(struct mu_tool *tool)
 {
     json_t *plan = NULL;
-    int code =
-        mu_client_ask(tool, json_pack("{s:s}", "request", "plan"), &plan);
+    int code = mu_client_get(tool, "plan", &plan);
 
     if (code) {
         return code;
@@ -163,7 +149,7 @@ ask_past(struct mu_tool *tool, const char *name)
 {
     json_t *result = NULL;
 
-    return mu_client_ask(tool, json_pack("{s:s}", "request", name), &result) ? NULL : result;
+    return mu_client_get(tool, name, &result) ? NULL : result;
 }
 
 /* The CIB contains neither the jobs nor the results of fence checks. */

@@ -47,22 +47,16 @@ is_from_conflict(const json_t *revision)
 static void
 write_table(struct mu_tool *tool, const json_t *revisions)
 {
-    struct mu_table table = {.arena = &tool->arena,
-                             .columns_count = 5,
-                             .dispensable = 5,
-                             .width = tool->width,
-                             .is_color = tool->is_color};
-    struct mu_table_row *row = mu_table_add(&table);
-    struct mu_text_buffer text;
+    struct mu_table table = mu_table_make(tool, 5);
+    struct mu_table_row *row;
     const json_t *one;
     size_t i;
 
-    row->is_heading = true;
-    row->cells[0].text = "REV";
-    row->cells[1].text = "WHEN";
-    row->cells[2].text = "WHO";
-    row->cells[3].text = "CHANGED";
-    row->cells[4].text = "MESSAGE";
+    if (json_array_size(revisions) == 0) {
+        mu_output_line("nothing has been configured yet");
+        return;
+    }
+    mu_table_add_heading(&table, 0, (const char *[]){"REV", "WHEN", "WHO", "CHANGED", "MESSAGE"});
     json_array_foreach(revisions, i, one)
     {
         json_int_t objects = mu_field_number(one, "objects");
@@ -82,11 +76,7 @@ write_table(struct mu_tool *tool, const json_t *revisions)
             mu_text_make(&tool->arena, "%s%s", mu_field_text(one, "message"),
                          is_kept ? "" : " (content no longer kept)");
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_table_write(&table, &text);
-    mu_output_print(json_array_size(revisions) > 0
-                        ? text.data
-                        : "nothing has been configured yet\n");
+    mu_table_print(&table);
 }
 
 int
@@ -95,8 +85,7 @@ mu_muster_revisions_run(struct mu_tool *tool, int argc, char **argv)
     json_t *answer = NULL;
     int code;
 
-    code = mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"),
-                         &answer);
+    code = mu_client_get(tool, "revisions", &answer);
     if (code) {
         return code;
     }
@@ -229,7 +218,7 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
     size_t count = 0;
     const json_t *one;
     size_t i;
-    int code = mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"), &answer);
+    int code = mu_client_get(tool, "revisions", &answer);
 
     *ret_undone = (struct undone){0};
     json_array_foreach(json_object_get(answer, "revisions"), i, one)

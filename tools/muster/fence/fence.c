@@ -14,7 +14,6 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
-#include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/machines.h"
 #include "tools/common/status/muster_status.h"
@@ -104,19 +103,13 @@ static int
 devices_ask(struct mu_tool *tool, json_t **ret_nodes)
 {
     json_t *machines = NULL;
-    struct mu_connection *ipc;
     int code;
 
     if (tool->file) {
         return mu_error_needs_cluster(tool);
     }
-    code = mu_client_open(tool, &ipc);
-    if (code) {
-        return code;
-    }
-    code = mu_machines_ask(tool, ipc, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING},
-                           &machines);
-    mu_connection_close(ipc);
+    code =
+        mu_machines_query(tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING}, &machines);
     if (!code) {
         *ret_nodes = mu_fence_answers_judge(machines);
         json_decref(machines);

@@ -139,11 +139,9 @@ static void
 disk_print(struct mu_tool *tool, const char *path, const struct mu_sbd_task_result *result)
 {
     static const char *const headings[] = {"SLOT", "NODE", "HEARTBEAT", "MAILBOX"};
-    struct mu_table table = {
-        .arena = &tool->arena, .columns_count = 4, .dispensable = 4, .width = tool->width};
-    struct mu_table_row *row = mu_table_add(&table);
+    struct mu_table table = mu_table_make(tool, 4);
+    struct mu_table_row *row;
     char uuid[MU_SBD_UUID_TEXT_SIZE];
-    struct mu_text_buffer text;
 
     mu_sbd_format_uuid(&result->header, uuid);
     mu_output_format("%s: watchdog timeout %u s, msgwait %u s, UUID %s\n", path,
@@ -152,10 +150,7 @@ disk_print(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resu
         mu_output_line("  no node uses this disk yet");
         return;
     }
-    *row = (struct mu_table_row){.indent = 2, .is_heading = true};
-    for (unsigned i = 0; i < table.columns_count; i++) {
-        row->cells[i].text = headings[i];
-    }
+    mu_table_add_heading(&table, 2, headings);
     for (uint32_t i = 0; i < result->slots_count; i++) {
         const struct mu_sbd_slot *slot = &result->slots[i];
 
@@ -170,9 +165,7 @@ disk_print(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resu
                                                 mu_sbd_pill_name(slot->pill),
                                                 clean(tool, slot->sender));
     }
-    mu_text_buffer_init(&text, &tool->arena);
-    mu_table_write(&table, &text);
-    mu_output_print(text.data);
+    mu_table_print(&table);
 }
 
 /* Returns why msgwait is too short for the nodes whose watchdog has that timing, or null. */

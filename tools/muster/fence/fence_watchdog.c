@@ -83,7 +83,7 @@ static int
 jobs_check(struct mu_tool *tool, const struct test *test)
 {
     json_t *answer = NULL;
-    int code = mu_client_ask(tool, json_pack("{s:s}", "request", "jobs"), &answer);
+    int code = mu_client_get(tool, "jobs", &answer);
     const json_t *job;
     size_t i;
 
@@ -191,16 +191,12 @@ node_ask(struct mu_tool *tool, const struct test *test, const char *verb)
 {
     struct mu_node_query query = {.type = MU_NODE_QUERY_WATCHDOG_TEST, .text = verb};
     json_t *machines = NULL;
-    struct mu_connection *ipc;
     const json_t *facts;
-    int code = mu_client_open(tool, &ipc);
+    int code;
 
-    if (code) {
-        return code;
-    }
     mu_text_format(query.node, sizeof(query.node), "%s", test->node);
     for (unsigned tries = 1;; tries++) {
-        code = mu_machines_ask(tool, ipc, &query, &machines);
+        code = mu_machines_query(tool, &query, &machines);
         facts = json_object_get(mu_field_find(machines, "node", test->node), "facts");
         if (code || !test->is_remote || !mu_field_text(facts, "text") || tries == REMOTE_TRIES) {
             break;
@@ -209,7 +205,6 @@ node_ask(struct mu_tool *tool, const struct test *test, const char *verb)
         machines = NULL;
         (void)usleep(REMOTE_PAUSE_US);
     }
-    mu_connection_close(ipc);
     if (!code && mu_field_text(facts, "text") && !mu_field_is_true(facts, "started")) {
         code = refuse(tool, test, "%s", mu_field_text(facts, "text"));
     } else if (!code && test->is_remote && strcmp(verb, "try") == 0 &&
@@ -240,7 +235,7 @@ is_finished(const json_t *status, void *context)
 static int
 result_wait(struct mu_tool *tool, struct test *test)
 {
-    int64_t wait_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : RETURN_MS;
+    int64_t wait_ms = mu_tool_timeout_ms(tool, RETURN_MS);
     json_t *status = NULL;
     bool is_done = false;
     int code = mu_live_wait(tool, wait_ms, is_finished, test, &status, &is_done);

@@ -224,17 +224,13 @@ follow(struct mu_tool *tool)
 {
     struct mu_connection *ipc;
     struct mu_errbuf err = {0};
-    struct mu_client_answer answer = {0};
     char *text;
     int error = 0;
-    int code = mu_client_open(tool, &ipc);
+    int code = mu_client_subscribe(tool, -1, &ipc);
 
     if (code) {
         return code;
     }
-    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "events"),
-                            -1, &answer);
-    json_decref(answer.result);
     while (!code && !error) {
         error = mu_connection_next_event(ipc, tool->timeout_ms, &text, &err);
         if (!error) {

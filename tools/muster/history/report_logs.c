@@ -349,7 +349,7 @@ mu_report_check_nodes(struct mu_tool *tool)
     if (mu_arguments_has(tool, "--local")) {
         return mu_tool_usage(tool, "--local and --node cannot be combined");
     }
-    code = mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &nodes);
+    code = mu_client_get(tool, "nodes", &nodes);
     while (!code && (name = mu_arguments_next(tool, "--node", &cursor))) {
         const json_t *node = mu_field_find_any_case(json_object_get(nodes, "nodes"), "name", name);
 

@@ -75,7 +75,7 @@ page_ask(struct mu_tool *tool, int64_t above, bool is_all, json_t **ret_answer)
     code = mu_client_ask_on(
         tool, ipc,
         json_pack("{s:s, s:b, s:I}", "request", "jobs", "all", is_all, "above", (json_int_t)above),
-        tool->timeout_ms >= 0 ? tool->timeout_ms : ANSWER_MS, &answer);
+        mu_tool_timeout_ms(tool, ANSWER_MS), &answer);
     mu_connection_close(ipc);
     if (answer.error == -EINVAL) {
         return mu_client_ask(tool, json_pack("{s:s, s:b}", "request", "jobs", "all", is_all),
@@ -167,16 +167,6 @@ place_of(struct mu_tool *tool, const json_t *job)
     return text.data;
 }
 
-static void
-write_table(const struct mu_table *table)
-{
-    struct mu_text_buffer text;
-
-    mu_text_buffer_init(&text, table->arena);
-    mu_table_write(table, &text);
-    mu_output_print(text.data);
-}
-
 void
 mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
 {
@@ -188,14 +178,8 @@ mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
     const json_t *job;
     size_t i;
 
-    *mu_table_add(&table) =
-        (struct mu_table_row){.is_heading = true,
-                              .cells = {{.text = "Job"},
-                                        {.text = "Name"},
-                                        {.text = "User"},
-                                        {.text = heading},
-                                        {.text = "Tasks"},
-                                        {.text = "Node or reason"}}};
+    mu_table_add_heading(
+        &table, 0, (const char *[]){"Job", "Name", "User", heading, "Tasks", "Node or reason"});
     json_array_foreach(jobs, i, job)
     {
         enum mu_table_color color;
@@ -210,7 +194,7 @@ mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
                       {.text = mu_job_text_progress(tool, job)},
                       {.text = place_of(tool, job)}}};
     }
-    write_table(&table);
+    mu_table_print(&table);
 }
 
 /* Returns the rows of two lists, each sorted by ID, as one; of two rows for one job, that of
@@ -360,11 +344,7 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_table table = {.arena = &tool->arena,
-                             .columns_count = 5,
-                             .dispensable = 5,
-                             .width = tool->width,
-                             .is_color = tool->is_color};
+    struct mu_table table = mu_table_make(tool, 5);
     json_t *answer = NULL;
     const json_t *queue;
     size_t i;
@@ -382,10 +362,8 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
         json_decref(answer);
         return MU_TOOL_OK;
     }
-    *mu_table_add(&table) = (struct mu_table_row){
-        .is_heading = true,
-        .cells = {{.text = "Queue"}, {.text = "At once"}, {.text = "Per node"},
-                  {.text = "Running"}, {.text = "Waiting"}}};
+    mu_table_add_heading(&table, 0,
+                         (const char *[]){"Queue", "At once", "Per node", "Running", "Waiting"});
     json_array_foreach(json_object_get(answer, "queues"), i, queue)
     {
         static const char *const names[] = {"at_once", "per_node", "running", "waiting"};
@@ -402,7 +380,7 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (i > 0) {
-        write_table(&table);
+        mu_table_print(&table);
     } else {
         mu_output_line("No queues are configured. To create one, run: muster "
                        "configure property job-queue-NAME=\"at-once=4 "

@@ -381,7 +381,7 @@ task_print(struct reader *reader)
 int
 mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
 {
-    int64_t ready_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : READY_MS;
+    int64_t ready_ms = mu_tool_timeout_ms(tool, READY_MS);
     struct reader reader = {.tool = tool, .patience.until_ms = mu_tool_now_ms() + ready_ms};
     int code = mu_job_look_argument(tool, argc, argv, &reader.task);
 

@@ -134,7 +134,7 @@ local_name(struct mu_tool *tool, const char **ret_name)
         *ret_name = own_name(tool);
         return MU_TOOL_OK;
     }
-    code = mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &status);
+    code = mu_client_get(tool, "nodes", &status);
     if (!code) {
         const char *name = mu_field_text(status, "local");
 
@@ -271,7 +271,7 @@ end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t cou
     json_t *answer = NULL;
     int code = MU_TOOL_OK;
 
-    *ret_had_all = mu_client_ask(tool, json_pack("{s:s}", "request", "nodes"), &answer) == 0;
+    *ret_had_all = mu_client_get(tool, "nodes", &answer) == 0;
     for (size_t i = 0; i < count && !code; i++) {
         const json_t *node = mu_field_find(json_object_get(answer, "nodes"), "name", nodes[i]);
         bool has = mu_field_text(json_object_get(node, "attributes"), "standby") != NULL;

@@ -337,16 +337,12 @@ mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
     json_t *status = NULL;
     json_t *shown = json_array();
     const json_t *one;
-    const char *now;
-    int64_t now_ms = mu_tool_now_ms();
+    int64_t now_ms;
     size_t i;
     int code;
 
     code = mu_live_status(tool, &status);
-    now = mu_field_text(status, "now");
-    if (now && mu_time_parse(now, &now_ms) < 0) {
-        now_ms = mu_tool_now_ms();
-    }
+    now_ms = mu_field_time_or(status, "now", mu_tool_now_ms());
     if (!code) {
         code = mu_cib_edit_open(tool, true, &edit);
     }

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/time.h"
 #include "crm/edit.h"
 #include "sched/intent.h"
 #include "tools/common/cli/arguments.h"
@@ -575,7 +574,6 @@ tell_promoted(struct mu_tool *tool, const struct place *place,
     const enum promotion promotion = promotion_find(status, place);
     bool is_there = promotion == PROMOTION_DONE;
     bool is_held = mu_live_is_intended(status, "move", place->resource);
-    char span[MU_TIME_SIZE];
 
     (void)mu_tool_answer(tool,
                          json_pack("{s:s, s:s, s:s, s:b, s:I}", "resource",
@@ -606,9 +604,8 @@ tell_promoted(struct mu_tool *tool, const struct place *place,
                     place->node);
         return MU_TOOL_OK;
     }
-    mu_time_span(took_ms, span);
-    mu_tool_say(tool, "%s was promoted on %s in %s; %s", place->resource,
-                place->node, span,
+    mu_tool_say(tool, "%s was promoted on %s in %s; %s", place->resource, place->node,
+                mu_tool_format_span(&tool->arena, took_ms),
                 is_held ? promoted_note(tool, place) : remains(tool, place));
     return MU_TOOL_OK;
 }
@@ -620,7 +617,6 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
     const char *places = mu_live_places(tool, status, place->resource);
     bool is_there = mu_live_has_place(places, place->node);
     const char *reason = mu_live_reason(status, place->resource);
-    char span[MU_TIME_SIZE];
 
     (void)mu_tool_answer(tool,
                          json_pack("{s:s, s:s, s:b, s:s, s:I}", "resource",
@@ -637,13 +633,12 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
                             *places ? "running on " : "stopped", places,
                             place->resource, place->node);
     }
-    mu_time_span(took_ms, span);
     if (place->is_there) {
         mu_tool_say(tool, "%s is already running on %s", place->resource,
                     place->node);
     } else {
-        mu_tool_say(tool, "%s moved to %s in %s; %s", place->resource, places, span,
-                    remains(tool, place));
+        mu_tool_say(tool, "%s moved to %s in %s; %s", place->resource, places,
+                    mu_tool_format_span(&tool->arena, took_ms), remains(tool, place));
     }
     return MU_TOOL_OK;
 }
@@ -656,9 +651,8 @@ follow(struct mu_tool *tool, const struct place *place)
     int64_t began_ms = mu_tool_now_ms();
     json_t *status;
     bool is_done;
-    int code = mu_live_wait(
-        tool, tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)MOVE_WAIT_MS,
-        is_over, (void *)(uintptr_t)place, &status, &is_done);
+    int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, MOVE_WAIT_MS), is_over,
+                            (void *)(uintptr_t)place, &status, &is_done);
 
     if (code) {
         return code;

@@ -12,7 +12,6 @@
 #include "crm/values.h"
 #include "model/names.h"
 #include "tools/common/cli/diagnostic.h"
-#include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/xml.h"
@@ -67,10 +66,9 @@ row_add(struct mu_table *table, const struct mu_doc_element *op,
     char changed[MU_TIME_SIZE] = "";
 
     if (table->rows.count == 0) {
-        *mu_table_add(table) = (struct mu_table_row){
-            .is_heading = true,
-            .cells = {{.text = "Resource"}, {.text = "Node"}, {.text = "Operation"},
-                      {.text = "Interval"}, {.text = "Since"}, {.text = "Result"}}};
+        mu_table_add_heading(
+            table, 0,
+            (const char *[]){"Resource", "Node", "Operation", "Interval", "Since", "Result"});
     }
     if (changed_s > 0 && changed_s < INT64_MAX / 1000) {
         mu_time_format(changed_s * 1000, changed);
@@ -89,13 +87,8 @@ row_add(struct mu_table *table, const struct mu_doc_element *op,
 int
 mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_table table = {.arena = &tool->arena,
-                             .columns_count = 6,
-                             .dispensable = 6,
-                             .width = tool->width,
-                             .is_color = tool->is_color};
+    struct mu_table table = mu_table_make(tool, 6);
     const struct mu_doc_element *root;
-    struct mu_text_buffer text;
     struct mu_cib_edit edit;
     json_t *operations;
     size_t count = 0;
@@ -128,9 +121,7 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (table.rows.count > 0) {
-        mu_text_buffer_init(&text, &tool->arena);
-        mu_table_write(&table, &text);
-        mu_output_print(text.data);
+        mu_table_print(&table);
     }
     mu_cib_edit_close(&edit);
     if (count == 0 && argc > 0) {

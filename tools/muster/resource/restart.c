@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "base/time.h"
 #include "crm/edit.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
@@ -166,24 +165,21 @@ follow(struct mu_tool *tool, struct restart *restart)
     json_t *status;
     json_t *answer = json_array();
     bool is_done;
-    int code = mu_live_wait(
-        tool,
-        tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)RESTART_WAIT_MS,
-        is_enough, restart, &status, &is_done);
+    int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, RESTART_WAIT_MS), is_enough, restart,
+                            &status, &is_done);
 
     for (int i = 0; i < restart->count && status; i++) {
         const char *id = restart->ids[i];
         const char *places = mu_live_places(tool, status, id);
         const char *reason = mu_live_reason(status, id);
         bool is_well = is_done && runs_as_wanted(status, id);
-        char span[MU_TIME_SIZE];
 
         (void)json_array_append_new(
             answer, json_pack("{s:s, s:b, s:s}", "resource", id, "restarted",
                               is_well ? 1 : 0, "places", places));
-        mu_time_span(mu_tool_now_ms() - began_ms, span);
         if (is_well) {
-            mu_tool_say(tool, "%s restarted on %s in %s", id, places, span);
+            mu_tool_say(tool, "%s restarted on %s in %s", id, places,
+                        mu_tool_format_span(&tool->arena, mu_tool_now_ms() - began_ms));
         } else if (!is_done) {
             code = mu_tool_fail(tool,
                                 "timed out waiting for resource \"%s\" to "

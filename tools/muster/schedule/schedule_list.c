@@ -220,10 +220,9 @@ rows_print(struct mu_tool *tool, const json_t *rows)
     const json_t *row;
     size_t i;
 
-    *mu_table_add(&table) = (struct mu_table_row){
-        .is_heading = true,
-        .cells = {{.text = "Schedule"}, {.text = "When"}, {.text = "State"}, {.text = "Node"},
-                  {.text = "Next run"}, {.text = "Last run"}, {.text = "Result"}}};
+    mu_table_add_heading(
+        &table, 0,
+        (const char *[]){"Schedule", "When", "State", "Node", "Next run", "Last run", "Result"});
     json_array_foreach(rows, i, row)
     {
         const json_t *last = json_object_get(row, "last");
@@ -286,10 +285,10 @@ rows_make(struct listing *listing, int argc, char **argv)
     int code = mu_schedule_get_config(tool, &listing->config);
 
     if (!code && !tool->file) {
-        code = mu_client_ask(tool, json_pack("{s:s}", "request", "status"), &listing->status);
+        code = mu_client_get(tool, "status", &listing->status);
     }
     if (!code && !tool->file) {
-        code = mu_client_ask(tool, json_pack("{s:s}", "request", "jobs"), &listing->jobs);
+        code = mu_client_get(tool, "jobs", &listing->jobs);
     }
     for (int i = 0; !code && i < argc; i++) {
         code = argument_add(listing, argv[i]);

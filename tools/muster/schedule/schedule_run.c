@@ -188,7 +188,7 @@ run_init(struct run *run, const char *argument)
     }
     code = code ? code
                 : mu_schedule_find(tool, run->snapshot->config, name.resource, &run->resource);
-    code = code ? code : mu_client_ask(tool, json_pack("{s:s}", "request", "status"), &run->status);
+    code = code ? code : mu_client_get(tool, "status", &run->status);
     if (code) {
         return code;
     }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/muster/cli/json_result.h"
@@ -92,8 +93,7 @@ mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
     mu_cib_edit_close(&edit);
     error = mu_tool_write_file(argv[0], text.data, text.length);
     if (error) {
-        return mu_tool_fail(tool, "cannot write \"%s\": %s", argv[0],
-                            strerror(-error));
+        return mu_error_file(tool, "write", argv[0], error);
     }
     if (mu_session_get(tool, "events")) {
         mu_tool_say(tool, "the saved file does not include the simulated "

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/time.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
@@ -98,15 +97,12 @@ watch_status(struct mu_tool *tool)
     struct mu_errbuf err = {0};
     struct mu_client_answer answer = {0};
     char *text;
-    int code = mu_client_open(tool, &ipc);
+    int code = mu_client_subscribe(tool, -1, &ipc);
     int error = 0;
 
     if (code) {
         return code;
     }
-    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "events"),
-                            -1, &answer);
-    json_decref(answer.result);
     while (!code && (error == 0 || error == -ETIMEDOUT)) {
         code = mu_client_ask_on(
             tool, ipc, json_pack("{s:s}", "request", "status"), -1, &answer);
@@ -183,28 +179,16 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_look_wait(struct mu_tool *tool, int argc, char **argv)
 {
-    int64_t timeout_ms =
-        tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)WAIT_MS;
+    int64_t timeout_ms = mu_tool_timeout_ms(tool, WAIT_MS);
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_connection *ipc;
-    int code;
+    int code = mu_client_call(tool, json_pack("{s:s}", "request", "wait"), timeout_ms, &answer);
 
-    code = mu_client_open(tool, &ipc);
-    if (code) {
-        return code;
-    }
-    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "wait"),
-                            timeout_ms, &answer);
-    mu_connection_close(ipc);
     if (code == MU_TOOL_FAILED && answer.error == -ETIMEDOUT) {
-        char span[MU_TIME_SIZE];
-
-        mu_time_span(timeout_ms, span);
         return mu_tool_fail(tool,
                             "timed out after %s waiting for the cluster to "
                             "become idle; run \"muster plan\" to see the "
                             "pending actions",
-                            span);
+                            mu_tool_format_span(&tool->arena, timeout_ms));
     }
     if (code == MU_TOOL_FAILED && answer.text) {
         return mu_tool_fail(tool, "%s", answer.text);

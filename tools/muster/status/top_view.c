@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "base/time.h"
 #include "tools/common/cli/field.h"
+#include "tools/common/cli/tool.h"
 #include "tools/common/status/load_text.h"
 #include "tools/common/status/muster_status.h"
 #include "tools/common/status/self_fencing_text.h"
@@ -146,15 +146,10 @@ add_header(struct screen *screen)
 static const char *
 age(struct screen *screen, const json_t *object, const char *name)
 {
-    const char *text = mu_field_text(object, name);
-    char span[MU_TIME_SIZE];
-    int64_t when_ms;
+    int64_t when_ms = mu_field_time_or(object, name, INT64_MIN);
 
-    if (!text || mu_time_parse(text, &when_ms)) {
-        return NULL;
-    }
-    mu_time_span(screen->now_ms - when_ms, span);
-    return mu_arena_strdup(screen->arena, span);
+    return when_ms == INT64_MIN ? NULL
+                                : mu_tool_format_span(screen->arena, screen->now_ms - when_ms);
 }
 
 static void
@@ -447,32 +442,23 @@ static void
 add_flight(struct screen *screen, const json_t *flight)
 {
     int64_t timeout_ms = mu_field_number(flight, "timeout");
-    const char *since = mu_field_text(flight, "since");
     const char *resource = mu_field_text(flight, "resource");
     const char *node = mu_field_text(flight, "node");
-    int64_t begun_ms = screen->now_ms;
+    int64_t begun_ms = mu_field_time_or(flight, "since", screen->now_ms);
     int64_t used_ms;
     char bar[BAR_WIDTH + 1] = {0};
-    char used[MU_TIME_SIZE];
-    char all[MU_TIME_SIZE];
 
-    if (since && mu_time_parse(since, &begun_ms)) {
-        begun_ms = screen->now_ms;
-    }
     used_ms = screen->now_ms > begun_ms ? screen->now_ms - begun_ms : 0;
     for (int64_t i = 0; i < BAR_WIDTH; i++) {
         bar[i] =
             timeout_ms > 0 && used_ms * BAR_WIDTH > i * timeout_ms ? '#' : '-';
     }
-    mu_time_span(used_ms, used);
-    mu_time_span(timeout_ms, all);
     line_add(screen, MU_TABLE_PLAIN,
-             mu_text_make(screen->arena, "  [%s] %s%s%s%s%s   %s%s%s", bar,
-                          word_of(flight, "task"), resource ? " " : "",
-                          resource ? resource : "", node ? " on " : "",
-                          node ? node : "", used,
+             mu_text_make(screen->arena, "  [%s] %s%s%s%s%s   %s%s%s", bar, word_of(flight, "task"),
+                          resource ? " " : "", resource ? resource : "", node ? " on " : "",
+                          node ? node : "", mu_tool_format_span(screen->arena, used_ms),
                           timeout_ms > 0 ? ", timeout " : "",
-                          timeout_ms > 0 ? all : ""));
+                          timeout_ms > 0 ? mu_tool_format_span(screen->arena, timeout_ms) : ""));
 }
 
 static void
@@ -782,13 +768,9 @@ mu_top_view_build(struct mu_arena *arena, const struct mu_top_view_input *input,
 {
     struct screen screen = {
         .arena = arena, .input = input, .view = view, .out = ret_lines};
-    const char *now = mu_field_text(input->status, "now");
 
     memset(ret_lines, 0, sizeof(*ret_lines));
-    if (now && mu_time_parse(now, &screen.now_ms)) {
-        screen.now_ms = 0;
-    }
-    screen.now_ms += input->elapsed_ms;
+    screen.now_ms = mu_field_time_or(input->status, "now", 0) + input->elapsed_ms;
     screen.listed = input->folded ? input->folded : input->status;
     screen.name_width = name_width(&screen);
     screen.cell_width = cell_width(&screen);

@@ -288,16 +288,9 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
     uint32_t nodes_count = answer->snapshot->status->nodes_count;
     json_t *nodes = json_array();
     uint32_t folded = 0;
-    struct mu_table table = {.arena = &answer->tool->arena,
-                             .columns_count = 3,
-                             .dispensable = 3,
-                             .width = answer->tool->width,
-                             .is_color = answer->tool->is_color};
+    struct mu_table table = mu_table_make(answer->tool, 3);
 
-    *mu_table_add(&table) = (struct mu_table_row){
-        .indent = 2,
-        .is_heading = true,
-        .cells = {{.text = "Node"}, {.text = "Score"}, {.text = "Reason"}}};
+    mu_table_add_heading(&table, 2, (const char *[]){"Node", "Score", "Reason"});
     /* What is about all nodes comes first. */
     write_node(answer, instance, MU_PLAN_NONE, &table, nodes);
     for (uint32_t node = 0; node < nodes_count; node++) {
@@ -438,8 +431,7 @@ static const json_t *
 status_get(struct answer *answer)
 {
     if (!answer->status &&
-        (answer->tool->file ||
-         mu_client_ask(answer->tool, json_pack("{s:s}", "request", "status"), &answer->status))) {
+        (answer->tool->file || mu_client_get(answer->tool, "status", &answer->status))) {
         json_decref(answer->status);
         answer->status = json_object();
     }
