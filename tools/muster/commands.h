@@ -28,6 +28,21 @@ mu_tool_function mu_muster_simulate_run;
 /* "fence check --watchdog" for the one node in 'argv'. */
 mu_tool_function mu_muster_fence_watchdog;
 
+/* A file to load; the fields are the arguments of mu_muster_configure_put(). */
+struct mu_muster_input {
+    const char *thing;
+    char *text;
+    size_t size;
+    const char *mode;
+};
+
+/* Reads 'path', or standard input for "-", into 'input'. Returns an exit code. */
+MU_NODISCARD int mu_muster_input_read(struct mu_tool *tool, const char *path,
+                                      struct mu_muster_input *input);
+
+/* A mu_cib_edit_change whose context is a struct mu_muster_input. */
+int mu_muster_input_put(struct mu_cib_edit *edit, void *context);
+
 /* Puts 'text', in XML or the crm language, into the document. 'mode' is
  * replace, update, push, or apply, which is push and leaves all nodes; 'thing'
  * names the text in errors. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/time.h"
+#include "base/value.h"
 #include "model/failcount.h"
 #include "model/params.h"
 #include "tools/common/cli/field.h"
@@ -112,7 +113,6 @@ mu_classic_facts_ping_expected(const struct mu_classic *classic, uint32_t node,
         const char *its;
         const char *hosts;
         const char *factor;
-        int64_t multiplier = 1;
         int32_t count = 0;
 
         if (!one->type || (strcmp(one->type, "ping") != 0 &&
@@ -131,10 +131,7 @@ mu_classic_facts_ping_expected(const struct mu_classic *classic, uint32_t node,
             count += *hosts ? 1 : 0;
             hosts += strcspn(hosts, " ");
         }
-        if (factor && mu_text_parse_int64(factor, &multiplier)) {
-            multiplier = 1;
-        }
-        return (int32_t)(count * multiplier);
+        return (int32_t)(count * mu_value_number(factor, 1));
     }
     return -1;
 }

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "model/params.h"
 #include "tools/common/config/xml.h"
+#include "tools/common/preview/plan_names.h"
 #include "tools/pcmk/inject.h"
 
 enum progress { WAITING, DONE, FAILED };
@@ -23,14 +24,6 @@ struct execution {
     enum progress *progress;   /* By action. */
     bool is_aborted;
 };
-
-static const char *
-node_of(const struct execution *execution, const struct mu_action *action)
-{
-    return action->node == MU_PLAN_NONE
-               ? NULL
-               : execution->snapshot->status->nodes[action->node].name;
-}
 
 /* An anonymous instance is listed with its number until its clone has a
  * history. */
@@ -97,7 +90,7 @@ operation_run(struct execution *execution, const struct mu_action *action)
         .resource = action->op.resource,
         .task = action->task == MU_TASK_CANCEL ? "cancel" : action->op.name,
         .interval_ms = action->op.interval_ms,
-        .node = node_of(execution, action),
+        .node = mu_plan_names_node(execution->snapshot, action->node),
         .expected_rc = action->expected_rc > 0 ? action->expected_rc : 0,
         .class_name = action->agent.class_name,
         .provider = action->agent.provider,
@@ -137,7 +130,7 @@ action_run(struct execution *execution, const struct mu_action *action)
 {
     struct mu_classic_page *page = execution->simulation->page;
     struct mu_arena *arena = execution->arena;
-    const char *node = node_of(execution, action);
+    const char *node = mu_plan_names_node(execution->snapshot, action->node);
     const char *task = mu_plan_task_name(action->task);
 
     switch (action->kind) {

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "base/value.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
@@ -64,14 +65,11 @@ mu_pcmk_nodes_seen(struct mu_tool *tool, json_t **ret_nodes)
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const struct mu_status_node *node = &snapshot->status->nodes[i];
         json_t *attributes = json_object();
-        int64_t id = 0;
+        int64_t id = mu_value_number(node->id, 0);
 
         for (uint32_t j = 0; j < node->attributes_count; j++) {
             (void)json_object_set_new(attributes, node->attributes[j].name,
                                       json_string(node->attributes[j].value));
-        }
-        if (node->id && mu_text_parse_int64(node->id, &id)) {
-            id = 0;
         }
         (void)json_array_append_new(
             nodes, json_pack("{s:s, s:I, s:o}", "name", node->name, "id",

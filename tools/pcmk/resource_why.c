@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/value.h"
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
@@ -42,10 +43,8 @@ checks_make(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
         .is_unhealthy = look->node != MU_CONFIG_NONE ||
                         (look->config->options.symmetric_cluster &&
                          look->status->nodes_count > 0)};
-    bool is_managed = false;
 
-    checks.is_unmanaged =
-        managed && (mu_text_parse_bool(managed, &is_managed) || !is_managed);
+    checks.is_unmanaged = managed && !mu_value_bool(managed, false);
     if (item->kind == MU_RESOURCE_PRIMITIVE &&
         item->locked_to != MU_CONFIG_NONE) {
         checks.locked_to = mu_pcmk_look_node(look, item->locked_to);

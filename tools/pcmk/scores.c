@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "base/limits.h"
 #include "base/value.h"
 #include "base/vec.h"
 #include "tools/common/config/xml.h"
+#include "tools/common/preview/plan_names.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/simulate.h"
 
@@ -21,22 +21,11 @@ struct amounts {
     MU_VEC(struct mu_pair) list;
 };
 
-static const char *
-score_text(struct mu_arena *arena, int32_t score)
-{
-    return score >= MU_SCORE_INFINITY ? "INFINITY"
-           : score <= -MU_SCORE_INFINITY
-               ? "-INFINITY"
-               : mu_text_make(arena, "%d", (int)score);
-}
-
 static void
 score_write(const struct scores *scores, const struct mu_plan_score *one)
 {
-    const char *node = one->node == MU_PLAN_NONE
-                           ? NULL
-                           : scores->snapshot->status->nodes[one->node].name;
-    const char *score = score_text(scores->arena, one->score);
+    const char *node = mu_plan_names_node(scores->snapshot, one->node);
+    const char *score = mu_plan_names_score(scores->arena, one->score);
     const char *function = one->kind == MU_SCORE_GROUP ? "pcmk__group_assign"
                            : one->kind == MU_SCORE_CLONE
                                ? "pcmk__clone_allocate"

@@ -5,6 +5,7 @@
 
 #include "model/names.h"
 #include "tools/common/config/xml.h"
+#include "tools/common/preview/plan_names.h"
 #include "tools/pcmk/simulate.h"
 
 enum { WIDTH_MIN = 5 };
@@ -23,19 +24,12 @@ struct detail {
     const char *pairs[8];
 };
 
-static const char *
-node_name(const struct summary *summary, uint32_t node)
-{
-    return node == MU_PLAN_NONE ? NULL
-                                : summary->snapshot->status->nodes[node].name;
-}
-
 static struct detail
 detail_make(const struct summary *summary, const struct mu_plan_change *change)
 {
     struct mu_arena *arena = summary->arena;
-    const char *from = node_name(summary, change->from);
-    const char *to = node_name(summary, change->to);
+    const char *from = mu_plan_names_node(summary->snapshot, change->from);
+    const char *to = mu_plan_names_node(summary->snapshot, change->to);
     const char *role = mu_names_role(change->role);
     const char *next = mu_names_role(change->next_role);
     bool has_roles =
@@ -174,7 +168,7 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
 
     for (uint32_t i = plan->actions_count; i > 0; i--) {
         const struct mu_action *action = &plan->actions[i - 1];
-        const char *node = node_name(&summary, action->node);
+        const char *node = mu_plan_names_node(snapshot, action->node);
         const char *task;
         const char *reason;
 

@@ -28,17 +28,10 @@ mu_setup_message(struct mu_tool *tool, const char *fallback)
 static bool
 is_on(const json_t *resource, const char *node)
 {
-    const json_t *place;
-    size_t i;
+    const json_t *nodes = json_object_get(resource, "nodes");
 
-    json_array_foreach(json_object_get(resource, "nodes"), i, place)
-    {
-        if (!node || mu_text_equal_or_null(json_string_value(place), node)) {
-            return mu_field_is(resource, "kind", "primitive") &&
-                   !mu_field_text(resource, "remote_node");
-        }
-    }
-    return false;
+    return (node ? mu_field_contains(nodes, node) : json_array_size(nodes) > 0) &&
+           mu_field_is(resource, "kind", "primitive") && !mu_field_text(resource, "remote_node");
 }
 
 const char *

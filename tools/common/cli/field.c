@@ -3,6 +3,8 @@
 
 #include <strings.h>
 
+#include "base/text.h"
+
 const json_t *
 mu_field_find(const json_t *array, const char *name, const char *text)
 {
@@ -34,4 +36,27 @@ mu_field_find_any_case(const json_t *array, const char *name, const char *text)
         }
     }
     return found;
+}
+
+bool
+mu_field_contains(const json_t *array, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        if (mu_text_equal_or_null(json_string_value(json_array_get(array, i)),
+                                  text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+json_t *
+mu_field_build_strings(const char *const *strings, size_t count)
+{
+    json_t *array = json_array();
+
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(array, json_string(strings[i]));
+    }
+    return array;
 }

@@ -15,4 +15,10 @@ const json_t *mu_field_find(const json_t *array, const char *name,
 const json_t *mu_field_find_any_case(const json_t *array, const char *name,
                                      const char *text);
 
+/* Returns whether 'array' contains the string 'text'. */
+bool mu_field_contains(const json_t *array, const char *text);
+
+/* Returns a new array of 'count' strings. */
+json_t *mu_field_build_strings(const char *const *strings, size_t count);
+
 #endif /* MU_TOOLS_COMMON_FIELD_H */

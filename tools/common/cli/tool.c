@@ -231,6 +231,12 @@ mu_tool_ask(const struct mu_tool *tool, const char *question)
            (line[0] == 'y' || line[0] == 'Y');
 }
 
+bool
+mu_tool_is_one_of(const char *argument, const char *keywords)
+{
+    return !strchr(argument, ' ') && mu_names_is_among(argument, keywords);
+}
+
 const char *
 mu_tool_nearest(const char *word, const char *const *words)
 {

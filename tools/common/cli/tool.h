@@ -215,4 +215,7 @@ MU_NODISCARD int mu_tool_save(const struct mu_tool *tool, const char *path, cons
 /* Returns a duration as mu_time_span() formats it. */
 const char *mu_tool_format_span(struct mu_arena *arena, int64_t ms);
 
+/* Returns whether 'argument' is exactly one of the space-separated 'keywords'. */
+bool mu_tool_is_one_of(const char *argument, const char *keywords);
+
 #endif /* MU_TOOLS_COMMON_TOOL_H */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/common/preview/load_preview.h"
 
+#include "base/pair.h"
 #include "base/text.h"
 #include "load/level.h"
 #include "show/balance.h"
@@ -27,17 +28,6 @@ uses_find(const struct mu_doc *cib, bool ret_is_used[static MU_LOAD_LEVELS_COUNT
     }
 }
 
-static bool
-is_published(const struct mu_status_node *node, const char *name)
-{
-    for (uint32_t i = 0; i < node->attributes_count; i++) {
-        if (mu_text_equal(node->attributes[i].name, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static const struct mu_snapshot *
 attribute_add(const struct mu_snapshot *snapshot, enum mu_load_level_kind kind,
               const struct mu_loads *loads, struct mu_arena *arena)
@@ -47,7 +37,8 @@ attribute_add(const struct mu_snapshot *snapshot, enum mu_load_level_kind kind,
         const struct mu_load *load = mu_loads_find(loads, node->name);
         struct mu_load_level level = {0};
 
-        if (load && !is_published(node, mu_load_level_name(kind))) {
+        if (load &&
+            !mu_pair_find(node->attributes, node->attributes_count, mu_load_level_name(kind))) {
             mu_load_level_take(&level, mu_load_level_figure(load, kind), (struct mu_instant){0}, 0);
         }
         if (level.is_set) {

@@ -13,6 +13,7 @@
 #include "model/cib_request.h"
 #include "model/names.h"
 #include "model/override.h"
+#include "tools/common/cli/field.h"
 #include "tools/common/config/read_cib.h"
 #include "sched/sched.h"
 #include "show/show.h"
@@ -26,6 +27,7 @@
 #include "tools/common/preview/lease_preview.h"
 #include "tools/common/preview/load_preview.h"
 #include "tools/common/preview/pending_preview.h"
+#include "tools/common/preview/plan_names.h"
 #include "whatif/downtime.h"
 #include "whatif/inject.h"
 #include "whatif/oscillation.h"
@@ -407,9 +409,7 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
     const char *until = mu_why_spared(waits, index);
     const char *cause = action->cause;
     struct mu_table_row *row = mu_table_add(table);
-    const char *node = action->node == MU_PLAN_NONE
-                           ? NULL
-                           : snapshot->status->nodes[action->node].name;
+    const char *node = mu_plan_names_node(snapshot, action->node);
 
     row->indent = 2;
     row->cells[0].text = action->task == MU_TASK_FENCE_ON ? "unfence"
@@ -607,12 +607,6 @@ has_news(const struct mu_tool *tool, const struct mu_plan *plan)
     return false;
 }
 
-static const char *
-node_name(const struct mu_snapshot *snapshot, uint32_t node)
-{
-    return node == MU_PLAN_NONE ? NULL : snapshot->status->nodes[node].name;
-}
-
 static json_t *
 downtime_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
               const struct mu_plan *plan, const struct mu_downtime *one)
@@ -626,8 +620,9 @@ downtime_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     return json_pack(
         "{s:s, s:b, s:s, s:s?, s:s?, s:I, s:o, s:b, s:s}", "service", one->service, "promotion",
-        one->is_promotion, "kind", kinds[one->kind], "from", node_name(snapshot, one->from), "to",
-        node_name(snapshot, one->to), "begin_ms", (json_int_t)one->begin_ms, "end_ms",
+        one->is_promotion, "kind", kinds[one->kind], "from",
+        mu_plan_names_node(snapshot, one->from), "to", mu_plan_names_node(snapshot, one->to),
+        "begin_ms", (json_int_t)one->begin_ms, "end_ms",
         one->end_ms == INT64_MAX ? json_null() : json_integer((json_int_t)one->end_ms), "measured",
         one->unmeasured == MU_PLAN_NONE, "text", mu_downtime_text(arena, snapshot, plan, one));
 }
@@ -913,7 +908,7 @@ mu_preview_plan_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 {
     json_t *actions = mu_show_actions(snapshot, plan, arena);
     const char *restless = mu_oscillation_predict(arena, snapshot, plan);
-    json_t *warnings = json_array();
+    json_t *warnings = mu_field_build_strings(plan->warnings, plan->warnings_count);
     json_t *one;
     size_t at;
 
@@ -923,9 +918,6 @@ mu_preview_plan_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         (void)json_object_del(one, "kind");
         (void)json_object_del(one, "in_flight");
         (void)json_object_set_new(one, "routine", json_boolean(is_routine(&plan->actions[at])));
-    }
-    for (uint32_t i = 0; i < plan->warnings_count; i++) {
-        (void)json_array_append_new(warnings, json_string(plan->warnings[i]));
     }
     if (restless) {
         (void)json_array_append_new(warnings, json_string(restless));

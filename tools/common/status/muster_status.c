@@ -906,13 +906,11 @@ write_resources(struct page *page)
         }
         add_item(page, &table, item, 2);
     }
+    mu_table_write(&table, page->text);
     if (folded > 0) {
-        mu_table_write(&table, page->text);
         table.rows.count = 0;
         write_folded(page, &table);
-        return;
     }
-    mu_table_write(&table, page->text);
 }
 
 static void

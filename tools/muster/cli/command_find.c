@@ -63,23 +63,6 @@ names_of(struct mu_arena *arena, const char *level)
     return names;
 }
 
-static bool
-has_alias(const char *aliases, const char *word)
-{
-    size_t length = strlen(word);
-
-    while (aliases && *aliases) {
-        size_t size = strcspn(aliases, " ");
-
-        if (size == length && strncmp(aliases, word, size) == 0) {
-            return true;
-        }
-        aliases += size;
-        aliases += strspn(aliases, " ");
-    }
-    return false;
-}
-
 /* Tells whether 'name' holds the letters of 'word' in their order and begins
  * with the same one. */
 static bool
@@ -107,7 +90,8 @@ is_meant(const struct name *name, const char *word, enum way way)
     case WAY_NAME:
         return mu_text_casecmp(name->text, word) == 0;
     case WAY_ALIAS:
-        return !name->is_level && has_alias(name->command->aliases, word);
+        return !name->is_level && name->command->aliases &&
+               mu_tool_is_one_of(word, name->command->aliases);
     case WAY_BEGINNING:
         return strncmp(name->text, word, length) == 0;
     case WAY_LETTERS:

@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "sched/sched.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
@@ -21,9 +22,7 @@ enum { TRIES_COUNT_MAX = 8, NOTES_COUNT_MAX = 1000 };
 
 struct apply {
     struct mu_tool *tool;
-    const char *path;
-    const char *text;
-    size_t size;
+    struct mu_muster_input input;
     bool is_waiting;
 };
 
@@ -46,41 +45,6 @@ struct report {
     bool has_settled;
     bool is_complete; /* The journal still held everything. */
 };
-
-static int
-read_words(struct apply *apply, int argc, char **argv)
-{
-    struct mu_tool *tool = apply->tool;
-    char *text;
-    int code;
-
-    if (argc > 1) {
-        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[1]);
-    }
-    apply->path = argv[0];
-    apply->is_waiting = !mu_arguments_has(tool, "--no-wait");
-    if (!apply->path) {
-        return mu_tool_usage(tool, "missing argument: FILE; use - for standard "
-                                   "input");
-    }
-    code = mu_tool_read_text(tool, apply->path, &text, &apply->size);
-    if (code) {
-        return code;
-    }
-    apply->text = text;
-    apply->path =
-        strcmp(apply->path, "-") == 0 ? "standard input" : apply->path;
-    return MU_TOOL_OK;
-}
-
-static int
-put(struct mu_cib_edit *edit, void *context)
-{
-    const struct apply *apply = context;
-
-    return mu_muster_configure_put(edit, apply->path, apply->text, apply->size,
-                                   "apply");
-}
 
 /* Notes what the plan for the new configuration holds. */
 static int
@@ -166,7 +130,7 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
     json_t *notes;
     int code;
 
-    code = put(edit, apply);
+    code = mu_muster_input_put(edit, &apply->input);
     if (!code && !tool->is_dry_run && mu_cib_edit_has_changed(edit)) {
         code = foresee(apply, edit, report);
     }
@@ -390,15 +354,21 @@ apply_cluster(struct apply *apply)
 int
 mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct apply apply = {.tool = tool};
-    int code = read_words(&apply, argc, argv);
+    struct apply apply = {
+        .tool = tool, .input.mode = "apply", .is_waiting = !mu_arguments_has(tool, "--no-wait")};
+    int code;
 
+    if (argc != 1) {
+        return argc > 1 ? mu_error_unexpected(tool, argv[1])
+                        : mu_error_missing(tool, "FILE; use - for standard input");
+    }
+    code = mu_muster_input_read(tool, argv[0], &apply.input);
     if (code) {
         return code;
     }
     if (tool->file) {
         tool->is_waiting = false;
-        return mu_cib_edit_run(tool, put, &apply);
+        return mu_cib_edit_run(tool, mu_muster_input_put, &apply.input);
     }
     tool->draft = NULL;
     return apply_cluster(&apply);

@@ -40,13 +40,6 @@ struct typed {
     const char *text;
 };
 
-struct load {
-    const char *thing;
-    const char *text;
-    size_t size;
-    const char *mode;
-};
-
 static void
 nodes_index(const struct mu_doc *doc, struct mu_index *names)
 {
@@ -228,10 +221,17 @@ mu_muster_configure_show(struct mu_tool *tool, int argc, char **argv)
     return code;
 }
 
-static int
-change_load(struct mu_cib_edit *edit, void *context)
+int
+mu_muster_input_read(struct mu_tool *tool, const char *path, struct mu_muster_input *input)
 {
-    const struct load *load = context;
+    input->thing = strcmp(path, "-") == 0 ? "standard input" : path;
+    return mu_tool_read_text(tool, path, &input->text, &input->size);
+}
+
+int
+mu_muster_input_put(struct mu_cib_edit *edit, void *context)
+{
+    const struct mu_muster_input *load = context;
 
     return mu_muster_configure_put(edit, load->thing, load->text, load->size,
                                    load->mode);
@@ -240,10 +240,7 @@ change_load(struct mu_cib_edit *edit, void *context)
 int
 mu_muster_configure_load(struct mu_tool *tool, int argc, char **argv)
 {
-    static const char *const modes[] = {"replace", "update", "push", NULL};
-    struct load load = {.mode = "update"};
-    bool is_known = false;
-    char *text;
+    struct mu_muster_input load = {.mode = "update"};
     int code;
 
     /* Whether the text is XML shows in the text itself. */
@@ -256,22 +253,14 @@ mu_muster_configure_load(struct mu_tool *tool, int argc, char **argv)
         argc--;
         argv++;
     }
-    for (unsigned i = 0; modes[i]; i++) {
-        is_known = is_known || strcmp(load.mode, modes[i]) == 0;
-    }
-    if (argc != 1 || !is_known) {
+    if (argc != 1 || !mu_tool_is_one_of(load.mode, "replace update push")) {
         return mu_tool_usage(tool,
                              "invalid arguments: expected replace, update or "
                              "push, followed by a file name or \"-\" for "
                              "standard input");
     }
-    code = mu_tool_read_text(tool, argv[0], &text, &load.size);
-    if (code) {
-        return code;
-    }
-    load.text = text;
-    load.thing = strcmp(argv[0], "-") == 0 ? "standard input" : argv[0];
-    return mu_cib_edit_run(tool, change_load, &load);
+    code = mu_muster_input_read(tool, argv[0], &load);
+    return code ? code : mu_cib_edit_run(tool, mu_muster_input_put, &load);
 }
 
 int

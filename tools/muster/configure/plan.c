@@ -19,12 +19,6 @@
 #include "tools/muster/job/job_look.h"
 #include "tools/muster/simulate/simulate.h"
 
-struct load {
-    const char *path;
-    const char *text;
-    size_t size;
-};
-
 static void
 write_plan(struct mu_tool *tool, const json_t *plan)
 {
@@ -97,33 +91,10 @@ show_plan(struct mu_tool *tool)
     return MU_TOOL_OK;
 }
 
-static int
-read_load(struct mu_tool *tool, const char *path, struct load *ret_load)
-{
-    char *text;
-    int code = mu_tool_read_text(tool, path, &text, &ret_load->size);
-
-    if (code) {
-        return code;
-    }
-    ret_load->path = strcmp(path, "-") == 0 ? "standard input" : path;
-    ret_load->text = text;
-    return MU_TOOL_OK;
-}
-
-static int
-change(struct mu_cib_edit *edit, void *context)
-{
-    const struct load *load = context;
-
-    return mu_muster_configure_put(edit, load->path, load->text, load->size,
-                                   "apply");
-}
-
 int
 mu_muster_plan_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct load load = {0};
+    struct mu_muster_input load = {.mode = "apply"};
     int code;
 
     if (argc == 0) {
@@ -135,12 +106,12 @@ mu_muster_plan_run(struct mu_tool *tool, int argc, char **argv)
                              "one file",
                              argv[1]);
     }
-    code = read_load(tool, argv[0], &load);
+    code = mu_muster_input_read(tool, argv[0], &load);
     if (code) {
         return code;
     }
     tool->is_dry_run = true;
-    return mu_cib_edit_run(tool, change, &load);
+    return mu_cib_edit_run(tool, mu_muster_input_put, &load);
 }
 
 /* Returns null after an error message. */

@@ -51,9 +51,7 @@ static int
 resources_check(struct mu_tool *tool, const struct test *test, const json_t *status)
 {
     const json_t *resource;
-    const json_t *place;
     size_t i;
-    size_t k;
 
     json_array_foreach(json_object_get(status, "resources"), i, resource)
     {
@@ -68,12 +66,9 @@ resources_check(struct mu_tool *tool, const struct test *test, const json_t *sta
                           "been started there by hand; end the maintenance first",
                           mu_field_text(resource, "id"));
         }
-        json_array_foreach(json_object_get(resource, "nodes"), k, place)
-        {
-            if (mu_text_equal_or_null(json_string_value(place), test->node)) {
-                return refuse(tool, test, "it runs resource \"%s\"; run \"muster node drain %s\"",
-                              mu_field_text(resource, "id"), test->node);
-            }
+        if (mu_field_contains(json_object_get(resource, "nodes"), test->node)) {
+            return refuse(tool, test, "it runs resource \"%s\"; run \"muster node drain %s\"",
+                          mu_field_text(resource, "id"), test->node);
         }
     }
     return MU_TOOL_OK;

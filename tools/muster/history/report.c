@@ -235,21 +235,11 @@ add_status(struct mu_report_archive *report)
 }
 
 static void
-add_answer(struct mu_report_archive *report, const char *file, const char *name)
+add_answer(struct mu_report_archive *report, const char *file, json_t *request)
 {
-    json_t *answer = ask(report, json_pack("{s:s}", "request", name));
+    json_t *answer = ask(report, request);
 
     add_json(report, file, answer);
-    json_decref(answer);
-}
-
-/* Those that have ended, too. */
-static void
-add_jobs(struct mu_report_archive *report)
-{
-    json_t *answer = ask(report, json_pack("{s:s, s:b}", "request", "jobs", "all", 1));
-
-    add_json(report, "jobs.json", answer);
     json_decref(answer);
 }
 
@@ -313,11 +303,11 @@ add_state(struct mu_report_archive *report)
     }
     add_cib(report);
     add_status(report);
-    add_answer(report, "plan.json", "plan");
-    add_answer(report, "revisions.json", "revisions");
-    add_answer(report, "version.json", "version");
-    add_answer(report, "nodes.json", "nodes");
-    add_jobs(report);
+    add_answer(report, "plan.json", json_pack("{s:s}", "request", "plan"));
+    add_answer(report, "revisions.json", json_pack("{s:s}", "request", "revisions"));
+    add_answer(report, "version.json", json_pack("{s:s}", "request", "version"));
+    add_answer(report, "nodes.json", json_pack("{s:s}", "request", "nodes"));
+    add_answer(report, "jobs.json", json_pack("{s:s, s:b}", "request", "jobs", "all", 1));
     add_timelines(report);
     add_survey(report);
 }

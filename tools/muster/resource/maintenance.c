@@ -103,16 +103,16 @@ find(struct mu_tool *tool, const struct mu_doc *cib,
 }
 
 static int
-stop_one(struct mu_doc *cib, const struct maintenance *maintenance,
-         struct mu_report *report)
+switch_one(struct mu_doc *cib, const struct maintenance *maintenance, bool is_on,
+           struct mu_report *report)
 {
     if (maintenance->node) {
-        return mu_edit_node_maintenance(cib, maintenance->node, false, report);
+        return mu_edit_node_maintenance(cib, maintenance->node, is_on, report);
     }
     if (maintenance->resource) {
-        return mu_edit_maintenance(cib, maintenance->resource, false, report);
+        return mu_edit_maintenance(cib, maintenance->resource, is_on, report);
     }
-    return mu_edit_property(cib, "maintenance-mode", "false", report);
+    return mu_edit_property(cib, "maintenance-mode", is_on ? "true" : "false", report);
 }
 
 /* Ends what the words name, however it was started. */
@@ -147,7 +147,7 @@ stop(struct mu_tool *tool, struct mu_doc *cib,
         return MU_TOOL_FAILED;
     }
     code = find(tool, cib, maintenance, &is_there);
-    if (!code && is_there && stop_one(cib, maintenance, report)) {
+    if (!code && is_there && switch_one(cib, maintenance, false, report)) {
         code = MU_TOOL_FAILED;
     }
     return code;
@@ -166,13 +166,7 @@ start(struct mu_doc *cib, const struct maintenance *maintenance,
                                     .until = maintenance->until},
             report);
     }
-    if (maintenance->node) {
-        return mu_edit_node_maintenance(cib, maintenance->node, true, report);
-    }
-    if (maintenance->resource) {
-        return mu_edit_maintenance(cib, maintenance->resource, true, report);
-    }
-    return mu_edit_property(cib, "maintenance-mode", "true", report);
+    return switch_one(cib, maintenance, true, report);
 }
 
 /* What would the cluster do when the maintenance ends? By what is known now:

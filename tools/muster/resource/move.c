@@ -481,8 +481,6 @@ promotion_find(const json_t *status, const struct place *place)
                                    : mu_field_is(one, "pending", "promote") ? PROMOTION_PENDING
                                                                             : PROMOTION_DONE;
         const json_t *parent;
-        const json_t *node;
-        size_t k;
 
         if (!mu_field_is(one, "kind", "primitive") ||
             !mu_field_is(one, "role", "Promoted") ||
@@ -492,11 +490,8 @@ promotion_find(const json_t *status, const struct place *place)
         /* In a bundle the role moves between hosts. */
         parent = mu_live_resource(status, mu_field_text(one, "parent"));
         parent = mu_field_is(parent, "kind", "replica") ? parent : one;
-        json_array_foreach(json_object_get(parent, "nodes"), k, node)
-        {
-            if (mu_text_equal(json_string_value(node), place->node) && own > found) {
-                found = own;
-            }
+        if (own > found && mu_field_contains(json_object_get(parent, "nodes"), place->node)) {
+            found = own;
         }
     }
     return found;

@@ -91,7 +91,6 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     const struct mu_doc_element *root;
     struct mu_cib_edit edit;
     json_t *operations;
-    size_t count = 0;
     int code;
 
     code = mu_cib_edit_open(tool, true, &edit);
@@ -113,10 +112,8 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
              strcmp(mu_doc_get(node, "uname"), argv[1]) != 0)) {
             continue;
         }
-        count++;
-        if (tool->is_json) {
-            (void)json_array_append_new(operations, operation_build(one, node));
-        } else {
+        (void)json_array_append_new(operations, operation_build(one, node));
+        if (!tool->is_json) {
             row_add(&table, one, node);
         }
     }
@@ -124,7 +121,7 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
         mu_table_print(&table);
     }
     mu_cib_edit_close(&edit);
-    if (count == 0 && argc > 0) {
+    if (json_array_size(operations) == 0 && argc > 0) {
         json_decref(operations);
         return mu_tool_fail(tool, "resource \"%s\": %s", argv[0],
                             tool->is_status_hidden

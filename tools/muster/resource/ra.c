@@ -7,11 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/field.h"
 #include "doc/doc.h"
 #include "model/names.h"
 #include "sys/spawn.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/config/xml.h"
@@ -27,20 +29,13 @@ mu_muster_ra_classes(struct mu_tool *tool, int argc, char **argv)
 
     if (tool->is_json) {
         json_t *answer = json_object();
-        json_t *array = json_array();
 
-        for (size_t i = 0; i < providers.count; i++) {
-            (void)json_array_append_new(array, json_string(providers.names[i]));
-        }
         for (size_t i = 0; classes[i]; i++) {
-            (void)json_object_set_new(answer, classes[i],
-                                      strcmp(classes[i], "ocf") == 0
-                                          ? json_incref(array)
-                                          : json_array());
+            size_t count = strcmp(classes[i], "ocf") == 0 ? providers.count : 0;
+
+            mu_field_set(answer, classes[i], mu_field_build_strings(providers.names, count));
         }
-        mu_tool_print_json(answer);
-        json_decref(array);
-        json_decref(answer);
+        (void)mu_tool_answer(tool, answer);
         return MU_TOOL_OK;
     }
     for (size_t i = 0; classes[i]; i++) {
@@ -59,12 +54,7 @@ mu_muster_ra_classes(struct mu_tool *tool, int argc, char **argv)
 static int
 print_list(const struct mu_tool *tool, const struct mu_agents_list *list)
 {
-    json_t *answer = json_array();
-
-    for (size_t i = 0; i < list->count; i++) {
-        (void)json_array_append_new(answer, json_string(list->names[i]));
-    }
-    if (!mu_tool_answer(tool, answer)) {
+    if (!mu_tool_answer(tool, mu_field_build_strings(list->names, list->count))) {
         for (size_t i = 0; i < list->count; i++) {
             mu_output_line(list->names[i]);
         }

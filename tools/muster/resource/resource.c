@@ -82,17 +82,10 @@ may_remove(void *context, const char *id, const char *name)
 static bool
 may_change(const struct mu_tool *tool, const char *id)
 {
-    json_t *answer = tool->file ? NULL : mu_client_try("permissions");
-    bool is_allowed = !answer || mu_field_is_true(answer, "resource");
-    const json_t *one;
-    size_t i;
+    json_auto_t *answer = tool->file ? NULL : mu_client_try("permissions");
 
-    json_array_foreach(json_object_get(answer, "resource"), i, one)
-    {
-        is_allowed |= mu_text_equal_or_null(json_string_value(one), id);
-    }
-    json_decref(answer);
-    return is_allowed;
+    return !answer || mu_field_is_true(answer, "resource") ||
+           mu_field_contains(json_object_get(answer, "resource"), id);
 }
 
 static int
@@ -243,14 +236,6 @@ change_resources(struct mu_cib_edit *edit, void *context)
     return change->kind == CHANGE_ROLE ? warn_of_delay(edit, change) : MU_TOOL_OK;
 }
 
-static int
-run(struct mu_tool *tool, const struct resource_change *change)
-{
-    struct resource_change copy = *change;
-
-    return mu_cib_edit_run(tool, change_resources, &copy);
-}
-
 int
 mu_muster_resource_role(struct mu_tool *tool, int argc, char **argv)
 {
@@ -260,7 +245,7 @@ mu_muster_resource_role(struct mu_tool *tool, int argc, char **argv)
                                      .ids_count = (size_t)argc,
                                      .role = tool->datum};
 
-    return run(tool, &change);
+    return mu_cib_edit_run(tool, change_resources, &change);
 }
 
 int
@@ -272,7 +257,7 @@ mu_muster_resource_manage(struct mu_tool *tool, int argc, char **argv)
                                      .ids_count = (size_t)argc,
                                      .is_on = tool->datum != NULL};
 
-    return run(tool, &change);
+    return mu_cib_edit_run(tool, change_resources, &change);
 }
 
 int
@@ -293,7 +278,7 @@ mu_muster_resource_maintenance(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_usage(tool, "invalid arguments: expected a resource, "
                                    "optionally followed by \"on\" or \"off\"");
     }
-    return run(tool, &change);
+    return mu_cib_edit_run(tool, change_resources, &change);
 }
 
 /* Returns the group of the primitive 'id', or the clone of that group; else null. */
@@ -540,7 +525,7 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         (argc == 3 && strcmp(argv[1], "delete") == 0)) {
         change.name = argv[2];
         change.value = argc == 4 ? argv[3] : NULL;
-        code = run(tool, &change);
+        code = mu_cib_edit_run(tool, change_resources, &change);
         if (!code && set == MU_EDIT_META && strcmp(change.name, "stop-before-promote") == 0) {
             mu_drain_role_warn_mixed(tool, false);
         }

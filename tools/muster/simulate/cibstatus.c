@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/snapshot.h"
@@ -200,14 +201,7 @@ mu_muster_cibstatus_node(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_cibstatus_op(struct mu_tool *tool, int argc, char **argv)
 {
-    int64_t result = 0;
-
-    if (mu_text_parse_int64(argv[2], &result) && strcmp(argv[2], "ok") == 0) {
-        result = 0;
-    } else if (mu_text_parse_int64(argv[2], &result)) {
-        result = 1; /* A name of a result that is not success. */
-    }
-    if (result == 0) {
+    if (strcmp(argv[2], "ok") == 0 || mu_value_number(argv[2], 1) == 0) {
         return mu_tool_fail(tool,
                             "invalid value \"%s\" for RESULT: expected a "
                             "nonzero exit code, because only failed operations "
@@ -223,14 +217,8 @@ mu_muster_cibstatus_op(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_cibstatus_ticket(struct mu_tool *tool, int argc, char **argv)
 {
-    static const char *const verbs[] = {"grant", "revoke", "activate",
-                                        "standby", NULL};
-    bool is_known = false;
-
-    for (unsigned i = 0; argc == 2 && verbs[i]; i++) {
-        is_known = is_known || strcmp(argv[1], verbs[i]) == 0;
-    }
-    if (!is_known) {
+    if (argc != 2 ||
+        !mu_tool_is_one_of(argv[1], "grant revoke activate standby")) {
         return mu_tool_usage(tool, "invalid arguments: expected a ticket name "
                                    "followed by grant, revoke, activate or "
                                    "standby");

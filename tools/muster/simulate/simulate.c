@@ -165,10 +165,7 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
         code = mu_tool_usage(tool, "missing argument: option --brief requires an event, "
                                    "such as \"node-down NODE\"");
     } else if (code == MU_TOOL_OK && simulation->is_brief && tool->is_json) {
-        json_t *answer = json_pack("{s:O}", "steps", steps);
-
-        mu_tool_print_json(answer);
-        json_decref(answer);
+        (void)mu_tool_answer(tool, json_pack("{s:O}", "steps", steps));
     } else if (code == MU_TOOL_OK && (tool->is_json || count == 0)) {
         const struct mu_plan *plan =
             mu_annotate_plan(&tool->arena, simulation->snapshot,
@@ -180,8 +177,7 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
             if (count > 0) {
                 (void)json_object_set(answer, "steps", steps);
             }
-            mu_tool_print_json(answer);
-            json_decref(answer);
+            (void)mu_tool_answer(tool, answer);
         } else {
             mu_muster_simulate_print(simulation->snapshot, plan);
         }

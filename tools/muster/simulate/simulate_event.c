@@ -77,20 +77,6 @@ kind_find(const char *name)
     return NULL;
 }
 
-static bool
-is_op(const char *word)
-{
-    static const char *const ops[] = {"start", "stop", "promote", "demote",
-                                      "monitor"};
-
-    for (unsigned i = 0; i < sizeof(ops) / sizeof(ops[0]); i++) {
-        if (strcmp(word, ops[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 int
 mu_muster_simulate_event_length(int argc, char **argv)
 {
@@ -102,7 +88,7 @@ mu_muster_simulate_event_length(int argc, char **argv)
     }
     length = 1 + kind->words_min;
     if (kind->words_max > kind->words_min && argc > length &&
-        is_op(argv[length])) {
+        mu_tool_is_one_of(argv[length], "start stop promote demote monitor")) {
         length++;
     }
     return length < argc ? length : argc;

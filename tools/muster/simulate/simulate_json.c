@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
+#include "base/pair.h"
 #include "model/names.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/preview/plan_names.h"
 #include "tools/muster/simulate/simulate.h"
 
 static void
@@ -12,82 +15,42 @@ set(json_t *object, const char *name, const char *value)
     }
 }
 
+/* Null, which json_pack() omits for "s*", unless the flag is set. */
+static const char *
+flag(bool is_set, const char *name)
+{
+    return is_set ? name : NULL;
+}
+
 static json_t *
 node_json(const char *name, const struct mu_plan_node *node)
 {
-    json_t *out = json_object();
-    json_t *flags = json_array();
-
-    set(out, "name", name);
-    json_object_set_new(out, "online", json_boolean(node->is_online));
-    if (node->is_unclean) {
-        json_array_append_new(flags, json_string("unclean"));
-    }
-    if (node->is_pending) {
-        json_array_append_new(flags, json_string("pending"));
-    }
-    if (node->is_standby) {
-        json_array_append_new(flags, json_string("standby"));
-    }
-    if (node->is_in_maintenance) {
-        json_array_append_new(flags, json_string("maintenance"));
-    }
-    json_object_set_new(out, "flags", flags);
-    return out;
-}
-
-static const char *
-role_word(enum mu_role role)
-{
-    switch (role) {
-    case MU_ROLE_STARTED:
-        return "Started";
-    case MU_ROLE_UNPROMOTED:
-        return "Unpromoted";
-    case MU_ROLE_PROMOTED:
-        return "Promoted";
-    case MU_ROLE_UNKNOWN:
-    case MU_ROLE_STOPPED:
-        break;
-    }
-    return "Stopped";
+    return json_pack("{s:s*, s:b, s:[s*, s*, s*, s*]}", "name", name, "online", node->is_online,
+                     "flags", flag(node->is_unclean, "unclean"), flag(node->is_pending, "pending"),
+                     flag(node->is_standby, "standby"),
+                     flag(node->is_in_maintenance, "maintenance"));
 }
 
 static json_t *
 placement_json(const struct mu_snapshot *snapshot,
                const struct mu_plan_placement *placement)
 {
-    json_t *out = json_object();
-    json_t *flags = json_array();
+    json_t *flags =
+        json_pack("[s*, s*, s*, s*]", flag(placement->is_failed, "failed"),
+                  flag(placement->is_blocked, "blocked"), flag(!placement->is_managed, "unmanaged"),
+                  flag(placement->is_removed, "orphan"));
+    enum mu_role role = placement->role == MU_ROLE_UNKNOWN ? MU_ROLE_STOPPED : placement->role;
 
-    set(out, "rsc", placement->resource);
-    set(out, "inst", placement->instance);
-    if (placement->node != MU_PLAN_NONE) {
-        set(out, "node", snapshot->status->nodes[placement->node].name);
-    }
-    set(out, "role", role_word(placement->role));
-    if (placement->is_failed) {
-        json_array_append_new(flags, json_string("failed"));
-    }
-    if (placement->is_blocked) {
-        json_array_append_new(flags, json_string("blocked"));
-    }
-    if (!placement->is_managed) {
-        json_array_append_new(flags, json_string("unmanaged"));
-    }
-    if (placement->is_removed) {
-        json_array_append_new(flags, json_string("orphan"));
-    }
-    json_object_set_new(out, "flags", flags);
-    set(out, "reason", placement->reason);
-    return out;
+    return json_pack("{s:s*, s:s*, s:s*, s:s, s:o, s:o*}", "rsc", placement->resource, "inst",
+                     placement->instance, "node", mu_plan_names_node(snapshot, placement->node),
+                     "role", mu_names_role(role), "flags", flags, "reason",
+                     json_string(placement->reason));
 }
 
 static json_t *
 status_json(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
             bool is_after)
 {
-    json_t *status = json_object();
     json_t *nodes = json_array();
     json_t *resources = json_array();
     const struct mu_plan_placement *list =
@@ -103,9 +66,7 @@ status_json(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
     for (uint32_t i = 0; i < count; i++) {
         json_array_append_new(resources, placement_json(snapshot, &list[i]));
     }
-    json_object_set_new(status, "nodes", nodes);
-    json_object_set_new(status, "resources", resources);
-    return status;
+    return json_pack("{s:o, s:o}", "nodes", nodes, "resources", resources);
 }
 
 static json_t *
@@ -115,20 +76,11 @@ scores_json(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
 
     for (uint32_t i = 0; i < plan->scores_count; i++) {
         const struct mu_plan_score *score = &plan->scores[i];
-        json_t *row = json_array();
+        const char *kind = score->kind == MU_SCORE_PRIMITIVE ? "primitive" : "promotion";
 
-        json_array_append_new(
-            row, json_string(score->kind == MU_SCORE_PRIMITIVE
-                                 ? "primitive"
-                                 : "promotion"));
-        json_array_append_new(row, json_string(score->instance));
-        json_array_append_new(
-            row,
-            score->node == MU_PLAN_NONE
-                ? json_null()
-                : json_string(snapshot->status->nodes[score->node].name));
-        json_array_append_new(row, json_integer(score->score));
-        json_array_append_new(scores, row);
+        json_array_append_new(scores, json_pack("[s, s*, s?, i]", kind, score->instance,
+                                                mu_plan_names_node(snapshot, score->node),
+                                                (int)score->score));
     }
     return scores;
 }
@@ -139,7 +91,7 @@ mu_muster_simulate_json(const struct mu_snapshot *snapshot,
 {
     json_t *answer = json_object();
     json_t *actions = json_array();
-    json_t *warnings = json_array();
+    json_t *warnings = mu_field_build_strings(plan->warnings, plan->warnings_count);
 
     set(answer, "format", "sched-result-1");
     json_object_set_new(answer, "now",
@@ -157,9 +109,6 @@ mu_muster_simulate_json(const struct mu_snapshot *snapshot,
     if (plan->next_change_ms != INT64_MAX) {
         json_object_set_new(answer, "next_change",
                             json_integer(plan->next_change_ms / 1000));
-    }
-    for (uint32_t i = 0; i < plan->warnings_count; i++) {
-        json_array_append_new(warnings, json_string(plan->warnings[i]));
     }
     json_object_set_new(answer, "warnings", warnings);
     return answer;
@@ -202,55 +151,28 @@ is_by_agent(const struct mu_action *action)
 static void
 notify_set(json_t *out, const struct mu_action *action)
 {
-    const char *type = NULL;
-    const char *operation = NULL;
+    const char *type = mu_pair_find(action->meta, action->meta_count, "notify_type");
+    const char *operation = mu_pair_find(action->meta, action->meta_count, "notify_operation");
 
-    for (uint32_t i = 0; i < action->meta_count; i++) {
-        if (strcmp(action->meta[i].name, "notify_type") == 0) {
-            type = action->meta[i].value;
-        } else if (strcmp(action->meta[i].name, "notify_operation") == 0) {
-            operation = action->meta[i].value;
-        }
-    }
     if (type && operation) {
         json_object_set_new(out, "notify",
                             json_sprintf("%s-%s", type, operation));
     }
 }
 
-static void
-params_set(json_t *out, const struct mu_action *action)
+/* Returns null if there are no pairs, so that the field is omitted. */
+static json_t *
+pairs_json(const struct mu_pair *pairs, uint32_t count, bool hides_secrets)
 {
-    json_t *params;
+    json_t *object = count > 0 ? json_object() : NULL;
 
-    if (action->params_count == 0) {
-        return;
-    }
-    params = json_object();
-    for (uint32_t i = 0; i < action->params_count; i++) {
-        const char *name = action->params[i].name;
+    for (uint32_t i = 0; i < count; i++) {
+        const char *name = pairs[i].name;
+        bool is_hidden = hides_secrets && mu_names_is_secret(name, strlen(name));
 
-        set(params, name,
-            mu_names_is_secret(name, strlen(name)) ? MU_NAMES_HIDDEN
-                                                   : action->params[i].value);
+        set(object, name, is_hidden ? MU_NAMES_HIDDEN : pairs[i].value);
     }
-    json_object_set_new(out, "params", params);
-}
-
-/* What only the plan knows: the agent sees it as OCF_RESKEY_CRM_meta_NAME. */
-static void
-meta_set(json_t *out, const struct mu_action *action)
-{
-    json_t *meta;
-
-    if (action->meta_count == 0) {
-        return;
-    }
-    meta = json_object();
-    for (uint32_t i = 0; i < action->meta_count; i++) {
-        set(meta, action->meta[i].name, action->meta[i].value);
-    }
-    json_object_set_new(out, "meta", meta);
+    return object;
 }
 
 json_t *
@@ -276,9 +198,7 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
         set(out, "kind", kinds[action->kind]);
         action_task_json(out, action);
     }
-    if (action->node != MU_PLAN_NONE) {
-        set(out, "node", snapshot->status->nodes[action->node].name);
-    }
+    set(out, "node", mu_plan_names_node(snapshot, action->node));
     if (action->op.interval_ms > 0) {
         json_object_set_new(out, "interval",
                             json_integer(action->op.interval_ms));
@@ -290,8 +210,8 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
         if (action->extension_ms > 0) {
             json_object_set_new(out, "advised_timeout", json_integer(action->timeout_ms));
         }
-        params_set(out, action);
-        meta_set(out, action);
+        json_object_set_new(out, "params", pairs_json(action->params, action->params_count, true));
+        json_object_set_new(out, "meta", pairs_json(action->meta, action->meta_count, false));
     }
     for (uint32_t i = 0; i < action->after_count; i++) {
         json_array_append_new(mu_plan_is_sparing(action, i) ? until : after,

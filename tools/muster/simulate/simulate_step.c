@@ -135,12 +135,7 @@ fencing_add(const struct step *step, uint32_t node, const char *obstacle)
 {
     const char *name = step->simulation->snapshot->status->nodes[node].name;
 
-    for (size_t i = 0; i < json_array_size(step->fencing); i++) {
-        if (mu_field_is(json_array_get(step->fencing, i), "node", name)) {
-            return;
-        }
-    }
-    if (step->fencing) {
+    if (step->fencing && !mu_field_find(step->fencing, "node", name)) {
         (void)json_array_append_new(step->fencing,
                                     json_pack("{s:s, s:s?}", "node", name, "obstacle", obstacle));
     }

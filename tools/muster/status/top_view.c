@@ -267,32 +267,26 @@ cell_of(const struct screen *screen, const json_t *resource, const char *node)
 {
     const char *role = mu_field_text(resource, "role");
     const json_t *nodes = json_object_get(resource, "nodes");
-    const json_t *at;
-    size_t i;
 
-    json_array_foreach(nodes, i, at)
-    {
-        if (!node || strcmp(json_string_value(at), node) != 0) {
-            continue;
-        }
-        if (mu_field_is(resource, "state", "unknown") ||
-            mu_field_is_true(
-                mu_field_find(json_object_get(screen->input->status, "nodes"), "name", node),
-                "unclean")) {
-            return "?";
-        }
-        if (mu_field_is_true(resource, "failed")) {
-            return screen->view->is_ascii ? "x" : "✗";
-        }
-        if (mu_field_text(resource, "pending")) {
-            return screen->view->is_ascii ? "~" : "◌";
-        }
-        if (role && strcmp(role, "Promoted") == 0) {
-            return screen->view->is_ascii ? "P" : "◆";
-        }
-        return screen->view->is_ascii ? "*" : "●";
+    if (!node || !mu_field_contains(nodes, node)) {
+        return "";
     }
-    return "";
+    if (mu_field_is(resource, "state", "unknown") ||
+        mu_field_is_true(
+            mu_field_find(json_object_get(screen->input->status, "nodes"), "name", node),
+            "unclean")) {
+        return "?";
+    }
+    if (mu_field_is_true(resource, "failed")) {
+        return screen->view->is_ascii ? "x" : "✗";
+    }
+    if (mu_field_text(resource, "pending")) {
+        return screen->view->is_ascii ? "~" : "◌";
+    }
+    if (role && strcmp(role, "Promoted") == 0) {
+        return screen->view->is_ascii ? "P" : "◆";
+    }
+    return screen->view->is_ascii ? "*" : "●";
 }
 
 static unsigned

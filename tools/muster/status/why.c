@@ -19,6 +19,7 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/snapshot.h"
+#include "tools/common/preview/plan_names.h"
 #include "tools/common/status/self_fencing_text.h"
 #include "tools/muster/balance/balance.h"
 #include "tools/muster/commands.h"
@@ -81,8 +82,7 @@ find_placement(const struct mu_plan_placement *all, uint32_t count,
 static const char *
 node_name(const struct answer *answer, uint32_t node)
 {
-    return node == MU_PLAN_NONE ? NULL
-                                : answer->snapshot->status->nodes[node].name;
+    return mu_plan_names_node(answer->snapshot, node);
 }
 
 static const char *
@@ -170,18 +170,6 @@ write_heading(struct answer *answer, uint32_t instance, json_t *object)
 }
 
 static const char *
-score_text(struct mu_tool *tool, int32_t score)
-{
-    if (score >= MU_SCORE_INFINITY) {
-        return "INFINITY";
-    }
-    if (score <= -MU_SCORE_INFINITY) {
-        return "-INFINITY";
-    }
-    return mu_text_make(&tool->arena, "%d", (int)score);
-}
-
-static const char *
 reason_text(const struct answer *answer, const struct mu_plan_reason *reason,
             uint32_t node)
 {
@@ -233,7 +221,7 @@ write_node(struct answer *answer, uint32_t instance, uint32_t node,
         row->indent = 2;
         row->cells[0].text = name;
         row->cells[1].text = is_possible && *name
-                                 ? score_text(answer->tool, about->scores[node])
+                                 ? mu_plan_names_score(&answer->tool->arena, about->scores[node])
                              : *name && node != MU_PLAN_NONE ? "no"
                                                              : "";
         row->cells[1].color = is_possible ? MU_TABLE_GREEN : MU_TABLE_RED;
@@ -668,19 +656,12 @@ answer_all(struct answer *answer)
 static bool
 is_task(const char *word)
 {
-    static const char *const others[] = {"fence", "probe", "move"};
-
-    for (unsigned i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        if (strcmp(word, others[i]) == 0) {
-            return true;
-        }
-    }
     for (int task = MU_TASK_START; task < MU_TASK_PSEUDO; task++) {
         if (strcmp(word, mu_plan_task_name((enum mu_task)task)) == 0) {
             return true;
         }
     }
-    return false;
+    return mu_tool_is_one_of(word, "fence probe move");
 }
 
 /* RESOURCE_TASK_INTERVAL, as in histories and logs, with or without @NODE. */
