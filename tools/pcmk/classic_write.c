@@ -266,11 +266,7 @@ fence_write(const struct mu_classic_writer *writer, const json_t *fence,
 static void
 fences_write(const struct mu_classic_writer *writer, const char *state)
 {
-    const json_t *fence;
-    size_t i;
-
-    json_array_foreach(writer->classic->origin.fencing, i, fence)
-    {
+    mu_field_foreach_in(fence, writer->classic->origin.fencing) {
         const char *its = mu_classic_facts_fence_state(fence);
 
         if (its && (!state || strcmp(its, state) == 0)) {

@@ -16,12 +16,9 @@
 static int
 name_of(const json_t *nodes, const char *id)
 {
-    const json_t *one;
-    size_t i;
     int code = MU_PCMK_NOT_THERE;
 
-    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
-    {
+    mu_field_foreach(one, nodes, "nodes") {
         char text[32];
 
         (void)snprintf(text, sizeof(text), "%lld",
@@ -90,11 +87,7 @@ const struct option mu_pcmk_node_options[] = {
 static void
 list(const json_t *nodes, bool is_partition)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
-    {
+    mu_field_foreach(one, nodes, "nodes") {
         const char *name = mu_field_text(one, "name");
         /* This node is in its own partition while it waits for the others, too. */
         bool is_member = mu_field_is_true(one, "member") ||

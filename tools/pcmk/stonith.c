@@ -236,11 +236,8 @@ static const json_t *
 newest(const json_t *fencing, const char *node)
 {
     const json_t *found = NULL;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(fencing, i, one)
-    {
+    mu_field_foreach_in(one, fencing) {
         if (mu_field_is(one, "target", node) && !mu_field_is(one, "action", "on") &&
             (!found || mu_field_time_or(one, "asked", 0) >= mu_field_time_or(found, "asked", 0))) {
             found = one;
@@ -368,11 +365,8 @@ static const json_t *
 last_success(const json_t *fencing, const char *node)
 {
     const json_t *found = NULL;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(fencing, i, one)
-    {
+    mu_field_foreach_in(one, fencing) {
         if (is_about(one, node) && !mu_field_is(one, "action", "on") &&
             mu_field_is(one, "state", "done") &&
             (!found || mu_field_time_or(one, "ended", 0) >= mu_field_time_or(found, "ended", 0))) {
@@ -587,11 +581,9 @@ int
 mu_pcmk_stonith_dlm(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call = {.timeout_ms = DLM_WAIT_MS};
-    const json_t *one;
     json_t *nodes = NULL;
     int64_t id = 0;
     int64_t failed_s = 0;
-    size_t i;
     int code;
 
     if (!read_dlm(argc, argv, &id, &failed_s)) {
@@ -600,8 +592,7 @@ mu_pcmk_stonith_dlm(struct mu_tool *tool, int argc, char **argv)
         return MU_PCMK_USAGE;
     }
     code = mu_pcmk_nodes(tool, &nodes);
-    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
-    {
+    mu_field_foreach(one, nodes, "nodes") {
         if (mu_field_number(one, "id") == id) {
             call.node =
                 mu_arena_strdup(&tool->arena, mu_field_text(one, "name"));

@@ -151,12 +151,9 @@ static int
 query(struct mu_tool *tool, const struct call *call, const json_t *nodes)
 {
     const json_t *wanted = mu_pcmk_find_node(nodes, call->node);
-    const json_t *one;
     bool is_found = false;
-    size_t i;
 
-    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
-    {
+    mu_field_foreach(one, nodes, "nodes") {
         const char *host = mu_field_text(one, "name");
         const char *value = latest_value(one, call->name);
 

@@ -27,9 +27,7 @@ static const struct mu_doc_element *
 state_find(const struct mu_doc *cib, const char *node)
 {
     mu_xml_walk(one, mu_doc_root(cib)) {
-        const char *name = mu_doc_get(one, "uname");
-
-        if (mu_doc_is(one, "node_state") && name && strcmp(name, node) == 0) {
+        if (mu_doc_is(one, "node_state") && mu_xml_has(one, "uname", node)) {
             return one;
         }
     }

@@ -41,14 +41,11 @@ leftovers_report(struct mu_tool *tool, const json_t *status)
     bool is_quorate =
         mu_field_is_true(json_object_get(status, "cluster"), "quorate");
     bool is_known = true;
-    const json_t *node;
-    size_t i;
 
     if (*unmanaged) {
         mu_tool_warn(tool, "unmanaged resources keep running: %s", unmanaged);
     }
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, status, "nodes") {
         if (mu_field_is_true(node, "unclean") ||
             (!is_quorate && !mu_field_is_true(node, "online"))) {
             mu_tool_warn(tool,

@@ -53,11 +53,7 @@ is_listed(struct mu_tool *tool, const char *node)
 static bool
 has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(machines, i, one)
-    {
+    mu_field_foreach_in(one, machines) {
         const json_t *facts = json_object_get(one, "facts");
         const char *node = mu_field_text(one, "node");
         const char *problem = mu_field_text(facts, "problem");
@@ -123,13 +119,10 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent,
                        struct mu_errbuf *err)
 {
     json_t *result = NULL;
-    const json_t *one;
-    size_t i;
     int code = mu_client_get(tool, "nodes", &result);
 
     mu_errbuf_set(err, "musterd on this node is not responding");
-    json_array_foreach(json_object_get(result, "nodes"), i, one)
-    {
+    mu_field_foreach(one, result, "nodes") {
         if (!mu_field_is_true(one, "member") &&
             !(absent && mu_field_is(one, "name", absent)) &&
             is_listed(tool, mu_field_text(one, "name"))) {

@@ -26,12 +26,9 @@ static bool
 has_services(struct mu_tool *tool)
 {
     json_t *status = mu_setup_machine_status(tool);
-    const json_t *one;
     bool is_so = false;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         is_so |= !mu_field_text(one, "remote_node");
     }
     json_decref(status);

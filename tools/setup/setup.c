@@ -40,12 +40,9 @@ mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
 {
     MU_VEC(const char *) ids = {0};
     struct mu_text_buffer text;
-    const json_t *one;
-    size_t i;
 
     mu_text_buffer_init(&text, &tool->arena);
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         if (is_on(one, node) &&
             mu_field_is_true(one, "managed") != is_unmanaged) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",

@@ -65,8 +65,6 @@ static void
 offer_jobs(const struct mu_complete *complete)
 {
     json_t *answer = NULL;
-    const json_t *job;
-    size_t i;
 
     if (complete->tool->file ||
         mu_client_ask(complete->tool,
@@ -74,8 +72,7 @@ offer_jobs(const struct mu_complete *complete)
                       &answer) != MU_TOOL_OK) {
         return;
     }
-    json_array_foreach(json_object_get(answer, "jobs"), i, job)
-    {
+    mu_field_foreach(job, answer, "jobs") {
         mu_complete_offer(complete,
                           mu_text_make(&complete->tool->arena, "%lld",
                                        (long long)mu_field_number(job, "id")),

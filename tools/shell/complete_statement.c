@@ -74,7 +74,6 @@ offer_parameter_values(const struct mu_complete *complete,
 {
     const struct mu_doc_element *content =
         mu_doc_first_named(parameter, "content");
-    const char *type = mu_doc_get(content, "type");
     const char *usual = mu_doc_get(content, "default");
     const char *name = mu_doc_get(parameter, "name");
     struct mu_arena *arena = &complete->tool->arena;
@@ -86,7 +85,7 @@ offer_parameter_values(const struct mu_complete *complete,
             complete, mu_text_make(arena, "%s=%s", name, value ? value : ""),
             NULL);
     }
-    if (type && strcmp(type, "boolean") == 0) {
+    if (mu_xml_has(content, "type", "boolean")) {
         mu_complete_offer(complete, mu_text_make(arena, "%s=true", name), NULL);
         mu_complete_offer(complete, mu_text_make(arena, "%s=false", name),
                           NULL);
@@ -150,7 +149,6 @@ offer_parameters(const struct mu_complete *complete, const struct mu_doc *agent)
 
     mu_xml_foreach_named(one, list, "parameter") {
         const char *name = mu_doc_get(one, "name");
-        const char *required = mu_doc_get(one, "required");
 
         if (!name) {
             continue;
@@ -163,10 +161,10 @@ offer_parameters(const struct mu_complete *complete, const struct mu_doc *agent)
         } else if (!is_given(complete, name)) {
             mu_complete_offer(
                 complete, with_equals(complete, name),
-                mu_text_make(
-                    &complete->tool->arena, "%s%s",
-                    required && strcmp(required, "1") == 0 ? "(required) " : "",
-                    one_line(complete, one, "shortdesc")));
+                mu_text_make(&complete->tool->arena, "%s%s",
+                             mu_xml_has(one, "required", "1") ? "(required) "
+                                                              : "",
+                             one_line(complete, one, "shortdesc")));
         }
     }
 }
@@ -265,9 +263,8 @@ offer_advice(const struct mu_complete *complete, const struct mu_doc *agent)
     }
     for (; one && operation; one = mu_doc_next_named(one, "action")) {
         static const char *const names[] = {"interval", "timeout"};
-        const char *name = mu_doc_get(one, "name");
 
-        if (!name || strcmp(name, operation) != 0) {
+        if (!mu_xml_has(one, "name", operation)) {
             continue;
         }
         for (size_t i = 0; i < 2; i++) {

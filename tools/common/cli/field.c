@@ -8,11 +8,7 @@
 const json_t *
 mu_field_find(const json_t *array, const char *name, const char *text)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(array, i, one)
-    {
+    mu_field_foreach_in(one, array) {
         if (text && mu_field_is(one, name, text)) {
             return one;
         }
@@ -24,11 +20,8 @@ const json_t *
 mu_field_find_any_case(const json_t *array, const char *name, const char *text)
 {
     const json_t *found = mu_field_find(array, name, text);
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(array, i, one)
-    {
+    mu_field_foreach_in(one, array) {
         const char *own = mu_field_text(one, name);
 
         if (!found && text && own && strcasecmp(own, text) == 0) {

@@ -78,11 +78,8 @@ static const char *
 spelling_find(const json_t *nodes, const char *name)
 {
     const char *found = NULL;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(nodes, "nodes"), i, one)
-    {
+    mu_field_foreach(one, nodes, "nodes") {
         const char *own = mu_field_text(one, "name");
 
         if (own && mu_text_casecmp(own, name) == 0) {

@@ -258,11 +258,7 @@ mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refus
 static bool
 is_resource(const json_t *status, const char *id)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         const char *its = mu_field_text(one, "id");
 
         if (id && its && mu_text_is_instance(its, id)) {
@@ -279,12 +275,9 @@ warn_of_failures(struct mu_tool *tool)
 {
     json_t *status = mu_client_try_status();
     const json_t *first = NULL;
-    const json_t *one;
     size_t more = 0;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "problems"), i, one)
-    {
+    mu_field_foreach(one, status, "problems") {
         if (mu_field_time_or(one, "since", INT64_MIN) >= tool->started_ms &&
             mu_field_text(one, "node") && is_resource(status, mu_field_text(one, "what"))) {
             more += first != NULL;

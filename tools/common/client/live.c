@@ -80,21 +80,14 @@ mu_live_places(struct mu_tool *tool, const json_t *status, const char *id)
 {
     const char *kind = mu_live_placed_kind(status, id);
     struct mu_text_buffer text;
-    const json_t *one;
-    size_t i;
 
     mu_text_buffer_init(&text, &tool->arena);
     mu_text_buffer_add(&text, "%s", "");
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
-        const json_t *node;
-        size_t k;
-
+    mu_field_foreach(one, status, "resources") {
         if (!mu_field_is(one, "kind", kind) || !mu_live_is_below(status, one, id)) {
             continue;
         }
-        json_array_foreach(json_object_get(one, "nodes"), k, node)
-        {
+        mu_field_foreach(node, one, "nodes") {
             const char *name = json_string_value(node);
 
             if (name && !mu_live_has_place(text.data, name)) {
@@ -109,12 +102,9 @@ mu_live_places(struct mu_tool *tool, const json_t *status, const char *id)
 const char *
 mu_live_reason(const json_t *status, const char *id)
 {
-    const json_t *one;
     const char *reason = NULL;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "problems"), i, one)
-    {
+    mu_field_foreach(one, status, "problems") {
         const json_t *resource =
             mu_live_resource(status, mu_field_text(one, "what"));
 
@@ -122,8 +112,7 @@ mu_live_reason(const json_t *status, const char *id)
             reason = mu_field_text(one, "text");
         }
     }
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         if (!reason && mu_live_is_below(status, one, id)) {
             reason = mu_field_text(one, "reason");
         }
@@ -135,11 +124,7 @@ mu_live_reason(const json_t *status, const char *id)
 static bool
 is_in_bundle(const json_t *status, const char *id, const json_t *bundle)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         if (mu_field_is(bundle, "kind", "bundle") && mu_live_is_below(status, one, id) &&
             mu_live_is_below(status, one, mu_field_text(bundle, "id"))) {
             return true;
@@ -152,11 +137,8 @@ bool
 mu_live_is_intended(const json_t *status, const char *kind, const char *id)
 {
     const json_t *entry = mu_live_resource(status, id);
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "overrides"), i, one)
-    {
+    mu_field_foreach(one, status, "overrides") {
         const char *resource = mu_field_text(one, "resource");
 
         if (resource && mu_field_is(one, "kind", kind) &&

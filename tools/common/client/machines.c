@@ -32,13 +32,10 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_
 {
     struct mu_client_answer answer = {0};
     json_t *remotes = json_array();
-    const json_t *node;
-    size_t i;
     int code = mu_client_ask_on(
         tool, ipc, json_pack("{s:s}", "request", "nodes"), ANSWERS_MS, &answer);
 
-    json_array_foreach(json_object_get(answer.result, "nodes"), i, node)
-    {
+    mu_field_foreach(node, answer.result, "nodes") {
         const char *name = mu_field_text(node, "name");
         bool is_member = mu_field_is_true(node, "member");
         bool is_remote = mu_status_fold_is_remote(node);

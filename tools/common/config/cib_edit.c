@@ -91,12 +91,9 @@ add_nodes(struct mu_cib_edit *edit, const json_t *nodes)
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
     const struct mu_doc_element *section = mu_doc_first_named(configuration, "nodes");
-    const json_t *node;
     bool is_changed = false;
-    size_t i;
 
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         const char *name = mu_field_text(node, "name");
 
         if (is_listed(section, name) || !name || !configuration) {

@@ -111,8 +111,6 @@ mu_precondition_report(struct mu_tool *tool, const char *since)
 {
     json_t *answer = NULL;
     const char *current;
-    const json_t *one;
-    size_t i;
 
     if (mu_client_get(tool, "revisions", &answer) != MU_TOOL_OK) {
         return MU_TOOL_MOVED;
@@ -123,8 +121,7 @@ mu_precondition_report(struct mu_tool *tool, const char *since)
                        "is now at revision %s; nothing was changed; run "
                        "\"muster diff %s\" to see the differences",
                        since, current ? current : "none", since);
-    json_array_foreach(json_object_get(answer, "revisions"), i, one)
-    {
+    mu_field_foreach(one, answer, "revisions") {
         const char *name = mu_field_text(one, "revision");
 
         if (name && is_at(since, name)) {

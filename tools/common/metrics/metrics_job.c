@@ -55,8 +55,6 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
     const json_t *schedules = json_object_get(status, "schedules");
     bool lacks_quorum =
         json_is_false(json_object_get(json_object_get(status, "cluster"), "quorate"));
-    const json_t *schedule;
-    size_t i;
 
     if (jobs) {
         mu_metric_head(text, "muster_job_tasks", "gauge",
@@ -69,8 +67,7 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
     for (size_t k = 0; json_array_size(schedules) > 0 && k < sizeof(gauges) / sizeof(gauges[0]);
          k++) {
         mu_metric_head(text, gauges[k].name, "gauge", gauges[k].help);
-        json_array_foreach(schedules, i, schedule)
-        {
+        mu_field_foreach_in(schedule, schedules) {
             int64_t value = gauges[k].read(schedule, gauges[k].field);
 
             if (value != NO_SAMPLE && !(gauges[k].needs_quorum && lacks_quorum)) {

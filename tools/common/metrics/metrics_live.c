@@ -36,19 +36,14 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
 {
     static const char *const states[] = {"running", "stopped", "moving", "broken",
                                          "unknown"};
-    const json_t *resource;
-    size_t i;
 
     mu_metric_head(text, "muster_resources", "gauge",
                    "Number of resources in each state");
     for (size_t j = 0; j < sizeof(states) / sizeof(states[0]); j++) {
         unsigned count = 0;
 
-        json_array_foreach(json_object_get(status, "resources"), i, resource)
-        {
-            const char *kind = mu_field_text(resource, "kind");
-
-            count += kind && strcmp(kind, "primitive") == 0 &&
+        mu_field_foreach(resource, status, "resources") {
+            count += mu_field_is(resource, "kind", "primitive") &&
                              strcmp(state_of(resource), states[j]) == 0
                          ? 1
                          : 0;
@@ -61,14 +56,10 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
 static void
 add_down(const json_t *status, struct mu_text_buffer *text)
 {
-    const json_t *id;
-    size_t i;
-
     mu_metric_head(text, "muster_resource_down", "gauge",
                    "Resources that should be running but are down, with no recovery "
                    "in progress");
-    json_array_foreach(json_object_get(status, "down"), i, id)
-    {
+    mu_field_foreach(id, status, "down") {
         mu_metric_sample(text, "muster_resource_down", "resource", json_string_value(id), 1);
     }
 }
@@ -77,8 +68,6 @@ static void
 add_overrides(const json_t *status, struct mu_text_buffer *text)
 {
     const int64_t now_ms = mu_field_time_or(status, "now", INT64_MIN);
-    const json_t *one;
-    size_t i;
 
     if (now_ms == INT64_MIN) {
         return;
@@ -86,8 +75,7 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
     mu_metric_head(text, "muster_override_age_seconds", "gauge",
                    "Age of each manual override, such as a ban, standby or "
                    "maintenance");
-    json_array_foreach(json_object_get(status, "overrides"), i, one)
-    {
+    mu_field_foreach(one, status, "overrides") {
         const int64_t since_ms = mu_field_time_or(one, "since", INT64_MIN);
 
         if (since_ms != INT64_MIN) {
@@ -105,13 +93,10 @@ static void
 add_leases(const json_t *nodes, struct mu_text_buffer *text)
 {
     static const char *const states[] = {"armed", "degraded", "no-lease", "unarmed", "unknown"};
-    const json_t *node;
-    size_t i;
 
     mu_metric_head(text, "muster_lease_state", "gauge",
                    "Whether the self-fencing of an online node is in the given state (1) or not (0)");
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         const json_t *lease = json_object_get(node, "lease");
 
         for (size_t k = 0; json_is_object(lease) && mu_field_is_true(node, "online") &&
@@ -125,8 +110,7 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
     }
     mu_metric_head(text, "muster_node_self_reset", "gauge",
                    "Whether the previous boot of a node was ended by its own muster-guard");
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         const json_t *lease = json_object_get(node, "lease");
 
         if (json_is_object(lease) && !mu_field_is(lease, "state", "unknown")) {
@@ -157,8 +141,6 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
 {
     const json_t *summary = json_object_get(json_object_get(status, "cluster"), "self_fencing");
     const json_t *witness = json_object_get(json_object_get(summary, "witness"), "granting");
-    const json_t *disk;
-    size_t i;
 
     if (!json_is_object(summary)) {
         return;
@@ -183,8 +165,7 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
     }
     mu_metric_head(text, "muster_sbd_disk_granting", "gauge",
                    "Whether an SBD disk grants leases to all online nodes");
-    json_array_foreach(json_object_get(summary, "disks"), i, disk)
-    {
+    mu_field_foreach(disk, summary, "disks") {
         if (json_is_boolean(json_object_get(disk, "granting"))) {
             mu_metric_sample(text, "muster_sbd_disk_granting", "path", mu_field_text(disk, "path"),
                              mu_field_is_true(disk, "granting"));
@@ -197,17 +178,13 @@ add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
 {
     static const char *const states[] = {"online",  "standby", "maintenance",
                                          "pending", "unclean", "offline"};
-    const json_t *nodes = json_object_get(status, "nodes");
     unsigned counts[sizeof(states) / sizeof(states[0])] = {0};
     json_t *hosts = json_object();
     bool has_any = false;
-    const json_t *node;
     const char *name;
     json_t *count;
-    size_t i;
 
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach(node, status, "nodes") {
         const char *host = mu_field_text(node, "connection_host");
 
         if (host) {
@@ -302,11 +279,7 @@ add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
 static bool
 has_row(const json_t *counts, const char *kind, const char *task, const char *result)
 {
-    const json_t *row;
-    size_t i;
-
-    json_array_foreach(json_object_get(counts, "rows"), i, row)
-    {
+    mu_field_foreach(row, counts, "rows") {
         if (mu_field_is(row, "kind", kind) &&
             (!*task || (mu_field_is(row, "task", task) && mu_field_is(row, "result", result)))) {
             return true;
@@ -359,13 +332,10 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
          "status"},
     };
     const json_t *outlook = json_object_get(counts, "outlook");
-    const json_t *row;
-    size_t i;
 
     for (size_t j = 0; j < sizeof(families) / sizeof(families[0]); j++) {
         mu_metric_head(text, families[j].name, "histogram", families[j].help);
-        json_array_foreach(json_object_get(counts, "rows"), i, row)
-        {
+        mu_field_foreach(row, counts, "rows") {
             const char *kind = mu_field_text(row, "kind");
 
             if (kind && strcmp(kind, families[j].kind) == 0) {
@@ -394,11 +364,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
 static const char *
 name_of(const json_t *status, int64_t id)
 {
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, status, "nodes") {
         if (mu_field_number(node, "id") == id) {
             return mu_field_text(node, "name");
         }
@@ -409,14 +375,11 @@ name_of(const json_t *status, int64_t id)
 static void
 add_links(const json_t *ring, struct mu_text_buffer *text)
 {
-    const json_t *link;
     unsigned faulty_count = 0;
-    size_t i;
 
     mu_metric_head(text, "ha_cluster_corosync_rings", "gauge",
                    "Whether each Corosync link reaches all members (1) or not (0)");
-    json_array_foreach(json_object_get(ring, "links"), i, link)
-    {
+    mu_field_foreach(link, ring, "links") {
         bool is_faulty = mu_field_is_true(link, "is_faulty");
 
         faulty_count += is_faulty;

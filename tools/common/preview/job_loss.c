@@ -21,16 +21,9 @@ json_t *
 mu_job_loss_of(const json_t *jobs, const char *node)
 {
     json_t *losses = json_array();
-    const json_t *job;
-    size_t i;
 
-    json_array_foreach(jobs, i, job)
-    {
-        const json_t *run;
-        size_t k;
-
-        json_array_foreach(json_object_get(job, "runs"), k, run)
-        {
+    mu_field_foreach_in(job, jobs) {
+        mu_field_foreach(run, job, "runs") {
             if (mu_field_text(run, "node") &&
                 mu_text_casecmp(mu_field_text(run, "node"), node) == 0) {
                 (void)json_array_append_new(
@@ -55,12 +48,9 @@ mu_job_loss_write(const json_t *losses, const char *indent, struct mu_text_buffe
     };
 
     for (size_t f = 0; f < sizeof(fates) / sizeof(fates[0]); f++) {
-        const json_t *loss;
         size_t count = 0;
-        size_t i;
 
-        json_array_foreach(losses, i, loss)
-        {
+        mu_field_foreach_in(loss, losses) {
             if (!mu_field_is(loss, "fate", fates[f][0])) {
                 continue;
             }

@@ -85,11 +85,8 @@ has_effect(const json_t *services, const json_t *effect)
 {
     static const char *const keys[] = {"service", "promotion", "kind", "from", "to"};
     const size_t count = sizeof(keys) / sizeof(*keys);
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(services, i, one)
-    {
+    mu_field_foreach_in(one, services) {
         size_t k = 0;
 
         while (k < count &&

@@ -122,11 +122,8 @@ const char *
 mu_load_text_resource(const json_t *node, const char *id, struct mu_arena *arena)
 {
     const json_t *report = json_object_get(node, "load");
-    const json_t *row;
-    size_t i;
 
-    json_array_foreach(json_object_get(report, "resources"), i, row)
-    {
+    mu_field_foreach(row, report, "resources") {
         if (mu_field_text(row, "id") && mu_text_is_instance(id, mu_field_text(row, "id"))) {
             struct mu_load_resource usage = mu_show_load_read_resource(row, arena);
 
@@ -139,11 +136,7 @@ mu_load_text_resource(const json_t *node, const char *id, struct mu_arena *arena
 void
 mu_load_text_write(const json_t *status, bool is_color, struct mu_text_buffer *text)
 {
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, status, "nodes") {
         const json_t *report = json_object_get(node, "load");
         const struct mu_load load = mu_show_load_read(report, text->arena);
 

@@ -235,13 +235,12 @@ static const char *
 subject_of(const struct page *page, const json_t *problems, size_t index)
 {
     const json_t *problem = json_array_get(problems, index);
-    const char *what = mu_field_text(problem, "what");
     const char *node = mu_field_text(problem, "node");
     struct mu_text_buffer subject;
     size_t named = 1;
 
     mu_text_buffer_init(&subject, page->text->arena);
-    mu_text_buffer_add(&subject, "%s%s%s", what ? what : "cluster",
+    mu_text_buffer_add(&subject, "%s%s%s", mu_field_text_or(problem, "what", "cluster"),
                        node ? " on " : "", node ? node : "");
     for (size_t i = page->next_same[index]; i != 0; i = page->next_same[i]) {
         const json_t *other = json_array_get(problems, i);
@@ -455,13 +454,10 @@ write_nodes(const struct page *page)
                              .dispensable = 4,
                              .width = page->view->width,
                              .is_color = page->view->is_color};
-    const json_t *node;
-    size_t i;
 
     mu_table_paint(page->view->is_color, MU_TABLE_BOLD, "NODES", page->text);
     mu_text_buffer_append(page->text, "\n", 1);
-    json_array_foreach(json_object_get(page->status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, page->status, "nodes") {
         struct mu_table_row *row;
         const char *state = mu_field_text(node, "state");
         const json_t *count = json_object_get(node, "resources");
@@ -508,10 +504,9 @@ read_items(struct page *page)
     json_array_foreach(resources, i, one)
     {
         struct item *item = mu_vec_add(page->text->arena, &page->items);
-        const char *id = mu_field_text(one, "id");
 
         item->json = one;
-        item->id = id ? id : "?";
+        item->id = mu_field_text_or(one, "id", "?");
         (void)json_object_set_new(index, item->id, json_integer((json_int_t)i));
     }
     for (i = 0; i < page->items.count; i++) {
@@ -534,11 +529,7 @@ read_items(struct page *page)
 static void
 add_places(const struct page *page, const json_t *resource, bool is_promoted, struct tally *tally)
 {
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(json_object_get(resource, "nodes"), i, node)
-    {
+    mu_field_foreach(node, resource, "nodes") {
         const char *name = json_string_value(node);
         bool is_known = !name;
 
@@ -822,13 +813,9 @@ is_left_out(const struct page *page, const struct item *item)
 static void
 write_folded(const struct page *page, struct mu_table *table)
 {
-    const json_t *node;
-    size_t i;
-
     table->columns_count = 2;
     table->dispensable = 2;
-    json_array_foreach(json_object_get(page->status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, page->status, "nodes") {
         const char *name = mu_field_text(node, "name");
         struct mu_text_buffer list;
         struct mu_table_row *row;
@@ -838,12 +825,10 @@ write_folded(const struct page *page, struct mu_table *table)
             const struct item *item = &page->items.items[j];
             const json_t *nodes = json_object_get(item->json, "nodes");
             const char *at = json_string_value(json_array_get(nodes, 0));
-            const char *kind = mu_field_text(item->json, "kind");
 
-            if (item->is_top && kind && strcmp(kind, "primitive") == 0 &&
-                !is_left_out(page, item) &&
-                mu_status_fold_is_healthy(item->json) && json_array_size(nodes) == 1 && at &&
-                strcmp(at, name) == 0) {
+            if (item->is_top && mu_field_is(item->json, "kind", "primitive") &&
+                !is_left_out(page, item) && mu_status_fold_is_healthy(item->json) &&
+                json_array_size(nodes) == 1 && at && strcmp(at, name) == 0) {
                 mu_text_buffer_add(&list, "%s%s", list.length ? " " : "",
                                    item->id);
             }
@@ -996,16 +981,13 @@ mu_muster_status_nodes(const json_t *status, const char *state,
     /* A node that waits for the cluster to start is up, but not online. */
     bool counts_waiting = strcmp(state, "up") == 0 &&
                           mu_field_text(json_object_get(status, "cluster"), "waiting_for");
-    const json_t *node;
     size_t online[2] = {0}; /* Of members, and of remote and guest nodes. */
     size_t total[2] = {0};
-    size_t i;
 
     if (are_hidden && json_array_size(nodes) == 0) {
         return "nodes hidden by your roles";
     }
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         bool is_up = counts_waiting && mu_field_is_true(node, "pending");
 
         if (!mu_field_is(node, "kind", "bundle")) {
@@ -1107,10 +1089,8 @@ mu_muster_status_jobs(const json_t *status, struct mu_text_buffer *text)
 int
 mu_muster_status_exit(const json_t *status)
 {
-    const char *health = mu_field_text(status, "health");
-
-    if (health && strcmp(health, "healthy") == 0) {
+    if (mu_field_is(status, "health", "healthy")) {
         return 0;
     }
-    return health && strcmp(health, "outage") == 0 ? 2 : 1;
+    return mu_field_is(status, "health", "outage") ? 2 : 1;
 }

@@ -308,11 +308,7 @@ resource_key(const struct fold *fold, uint32_t index)
 static void
 add_nodes(const struct fold *fold, const json_t *resource, name_vec *names)
 {
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(json_object_get(resource, "nodes"), i, node)
-    {
+    mu_field_foreach(node, resource, "nodes") {
         if (json_is_string(node)) {
             *mu_vec_add(fold->arena, names) = json_string_value(node);
         }
@@ -487,12 +483,9 @@ index_resources(struct fold *fold)
 static size_t
 count_connections(const json_t *resources)
 {
-    const json_t *one;
     size_t count = 0;
-    size_t i;
 
-    json_array_foreach(resources, i, one)
-    {
+    mu_field_foreach_in(one, resources) {
         count += mu_field_text(one, "remote_node") != NULL;
     }
     return count;

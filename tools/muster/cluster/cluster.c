@@ -69,8 +69,6 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     const json_t *changed;
     unsigned remote_count = 0;
     unsigned online_count = 0;
-    const json_t *node;
-    size_t i;
     int code;
 
     code = mu_live_status(tool, &status);
@@ -98,8 +96,7 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
                      json_is_string(json_object_get(changed, "message"))
                          ? mu_field_text_or(changed, "message", "-")
                          : "");
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, status, "nodes") {
         if (mu_status_fold_is_remote(node)) {
             remote_count += !mu_field_is(node, "kind", "bundle");
             online_count +=
@@ -178,9 +175,7 @@ show_tickets(struct mu_tool *tool, const char *ticket)
     }
     one = mu_doc_root(edit.doc);
     for (; one; one = mu_doc_walk(one, mu_doc_root(edit.doc))) {
-        const char *id = mu_doc_get(one, "id");
-
-        if (mu_doc_is(one, "ticket_state") && id && strcmp(id, ticket) == 0) {
+        if (mu_doc_is(one, "ticket_state") && mu_xml_has(one, "id", ticket)) {
             ticket_print(tool, one);
             mu_cib_edit_close(&edit);
             return MU_TOOL_OK;

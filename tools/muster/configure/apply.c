@@ -155,7 +155,6 @@ note_take(struct apply *apply, struct report *report, const json_t *note)
     const char *task = mu_field_text(operation, "task");
     const char *node = mu_field_text(note, "node");
     const char *resource = mu_field_text(note, "resource");
-    const char *reason = mu_field_text(operation, "reason");
     bool is_ok = mu_field_is_true(operation, "ok");
     struct step *found = NULL;
 
@@ -180,7 +179,7 @@ note_take(struct apply *apply, struct report *report, const json_t *note)
         found->node = mu_arena_strdup(&tool->arena, node);
     }
     found->outcome = is_ok ? "done" : "failed";
-    found->reason = mu_arena_strdup(&tool->arena, reason ? reason : "");
+    found->reason = mu_arena_strdup(&tool->arena, mu_field_text_or(operation, "reason", ""));
     found->ms = mu_field_number(operation, "ms");
 }
 
@@ -299,9 +298,7 @@ static int
 follow(struct apply *apply, struct report *report)
 {
     struct mu_tool *tool = apply->tool;
-    const json_t *note;
     json_t *notes;
-    size_t i;
     int code = mu_client_wait_idle(tool, &report->has_settled);
 
     if (code) {
@@ -312,8 +309,7 @@ follow(struct apply *apply, struct report *report)
     report->is_complete =
         journal_last(notes) >= report->last_note &&
         mu_field_number(json_array_get(notes, 0), "number") <= report->last_note + 1;
-    json_array_foreach(notes, i, note)
-    {
+    mu_field_foreach_in(note, notes) {
         if (mu_field_number(note, "number") > report->last_note) {
             note_take(apply, report, note);
         }

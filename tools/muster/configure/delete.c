@@ -30,11 +30,7 @@ struct running {
 static bool
 is_active(const json_t *status, const char *id)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         const char *its = mu_field_text(one, "id");
 
         if (its && mu_field_is(one, "kind", "primitive") &&

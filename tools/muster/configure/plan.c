@@ -11,6 +11,7 @@
 #include "explain/why.h"
 #include "show/hazard.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/client/client.h"
@@ -23,13 +24,9 @@ static void
 write_plan(struct mu_tool *tool, const json_t *plan)
 {
     struct mu_table table = mu_table_make(tool, 4);
-    const json_t *flights = json_object_get(plan, "flights");
     int64_t now_ms = mu_field_time_or(plan, "now", 0);
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(flights, i, one)
-    {
+    mu_field_foreach(one, plan, "flights") {
         struct mu_table_row *row = mu_table_add(&table);
         const char *since = mu_field_text(one, "since");
         int64_t since_ms;
@@ -44,15 +41,13 @@ write_plan(struct mu_tool *tool, const json_t *plan)
                                               mu_tool_format_span(&tool->arena, now_ms - since_ms));
         }
     }
-    json_array_foreach(json_object_get(plan, "actions"), i, one)
-    {
-        const char *kind = mu_field_text(one, "kind");
+    mu_field_foreach(one, plan, "actions") {
         const char *task = mu_field_text(one, "task");
         const char *wait = mu_field_text(one, "waits_for");
         const char *cause = mu_field_text(one, "cause");
         struct mu_table_row *row;
 
-        if (mu_field_is_true(one, "in_flight") || (kind && strcmp(kind, "pseudo") == 0) ||
+        if (mu_field_is_true(one, "in_flight") || mu_field_is(one, "kind", "pseudo") ||
             (!tool->is_full && task && strcmp(task, "monitor") == 0)) {
             continue;
         }

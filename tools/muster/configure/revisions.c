@@ -49,16 +49,13 @@ write_table(struct mu_tool *tool, const json_t *revisions)
 {
     struct mu_table table = mu_table_make(tool, 5);
     struct mu_table_row *row;
-    const json_t *one;
-    size_t i;
 
     if (json_array_size(revisions) == 0) {
         mu_output_line("nothing has been configured yet");
         return;
     }
     mu_table_add_heading(&table, 0, (const char *[]){"REV", "WHEN", "WHO", "CHANGED", "MESSAGE"});
-    json_array_foreach(revisions, i, one)
-    {
+    mu_field_foreach_in(one, revisions) {
         json_int_t objects = mu_field_number(one, "objects");
         bool is_kept = mu_field_is_true(one, "kept");
 
@@ -216,13 +213,10 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
     json_t *answer = NULL;
     size_t overrides = 0;
     size_t count = 0;
-    const json_t *one;
-    size_t i;
     int code = mu_client_get(tool, "revisions", &answer);
 
     *ret_undone = (struct undone){0};
-    json_array_foreach(json_object_get(answer, "revisions"), i, one)
-    {
+    mu_field_foreach(one, answer, "revisions") {
         const char *name = mu_field_text(one, "revision");
 
         if (mu_text_natural_cmp(name, target->name) <= 0) {

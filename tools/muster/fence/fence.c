@@ -70,25 +70,19 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
 static void
 print_node(struct mu_arena *arena, const json_t *node)
 {
-    const json_t *way;
     const json_t *ways = json_object_get(node, "devices");
-    size_t i;
 
     mu_output_format("%s: %s\n", mu_field_text(node, "node"),
                      mu_field_is_true(node, "can_be_fenced")
                          ? "can be fenced"
                          : "CANNOT be fenced now");
-    json_array_foreach(ways, i, way)
-    {
-        const char *text = mu_field_text(way, "text");
-
+    mu_field_foreach_in(way, ways) {
         if (json_object_get(way, "lease")) {
             print_lease(arena, way, json_object_get(way, "lease"));
             continue;
         }
-        mu_output_format("  %s (checked from %s): %s\n",
-                         mu_field_text(way, "device"), mu_field_text(way, "by"),
-                         text ? text : "ok");
+        mu_output_format("  %s (checked from %s): %s\n", mu_field_text(way, "device"),
+                         mu_field_text(way, "by"), mu_field_text_or(way, "text", "ok"));
     }
     if (json_array_size(ways) == 0) {
         mu_output_line("  no fence device was found for this node");
@@ -138,11 +132,7 @@ nodes_pick(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
 static bool
 is_good(const json_t *node)
 {
-    const json_t *way;
-    size_t i;
-
-    json_array_foreach(json_object_get(node, "devices"), i, way)
-    {
+    mu_field_foreach(way, node, "devices") {
         const json_t *lease = json_object_get(way, "lease");
 
         if (!mu_field_is_true(way, "good") || mu_field_text(lease, "problem") ||
@@ -160,11 +150,8 @@ print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
 {
     const char **good = mu_arena_new(&tool->arena, const char *, json_array_size(nodes) + 1);
     size_t count = 0;
-    const json_t *node;
-    size_t i;
 
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         if (is_brief && is_good(node) && mu_field_text(node, "node")) {
             good[count++] = mu_field_text(node, "node");
         } else {
@@ -181,8 +168,6 @@ static int
 devices_check(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *nodes = NULL;
-    const json_t *node;
-    size_t i;
     int code = devices_ask(tool, &nodes);
 
     if (!code && argc > 0) {
@@ -192,8 +177,7 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
         json_decref(nodes);
         return code;
     }
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         code = is_good(node) ? code : MU_TOOL_WARNED;
     }
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
@@ -230,11 +214,9 @@ print_part(const json_t *row, const char *field, const char *before,
 static void
 print_fencing(const json_t *row)
 {
-    const char *target = mu_field_text(row, "target");
-
     print_part(row, "asked", "", "  ");
     mu_output_format("%s of %s: %s", mu_field_text(row, "action"),
-                     target ? target : "a removed node",
+                     mu_field_text_or(row, "target", "a removed node"),
                      mu_field_text(row, "state"));
     if (mu_field_is_true(row, "by_lease")) {
         mu_output_format(", by lease%s", mu_self_fencing_text_power(row));

@@ -19,11 +19,8 @@ static json_t *
 unreachable_list(const json_t *status)
 {
     json_t *names = json_array();
-    const json_t *node;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, status, "nodes") {
         if (mu_field_is_true(node, "fencing_paused")) {
             (void)json_array_append(names, json_object_get(node, "name"));
         }

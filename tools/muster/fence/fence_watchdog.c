@@ -50,11 +50,7 @@ refuse(struct mu_tool *tool, const struct test *test, const char *format, ...)
 static int
 resources_check(struct mu_tool *tool, const struct test *test, const json_t *status)
 {
-    const json_t *resource;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, resource)
-    {
+    mu_field_foreach(resource, status, "resources") {
         const char *agent = mu_field_text(resource, "agent");
 
         if (!agent || strncmp(agent, "stonith:", strlen("stonith:")) == 0) {
@@ -79,11 +75,8 @@ jobs_check(struct mu_tool *tool, const struct test *test)
 {
     json_t *answer = NULL;
     int code = mu_client_get(tool, "jobs", &answer);
-    const json_t *job;
-    size_t i;
 
-    json_array_foreach(json_object_get(answer, "jobs"), i, job)
-    {
+    mu_field_foreach(job, answer, "jobs") {
         if (!code && mu_field_find(json_object_get(job, "runs"), "node", test->node)) {
             code = refuse(tool, test, "it runs job %lld; wait for the job, or cancel it",
                           (long long)mu_field_number(job, "id"));

@@ -24,9 +24,7 @@ write_chained(const struct mu_tool *tool, const json_t *note)
     json_int_t depth = mu_field_number(note, "depth");
     char time[MU_TIME_SIZE];
     const char *at = mu_timespec_localize(mu_field_text(note, "at"), time);
-    const char *id = mu_field_text(note, "id");
     const char *cause = mu_field_text(note, "cause");
-    const char *text = mu_field_text(note, "text");
     const char *arrow = tool->is_ascii ? "<-" : "←";
 
     if (tool->is_json) {
@@ -42,8 +40,8 @@ write_chained(const struct mu_tool *tool, const json_t *note)
                      depth == 0       ? ""
                      : tool->is_ascii ? "`- "
                                       : "└ ",
-                     text ? text : "", id ? id : "", cause ? " " : "",
-                     cause ? arrow : "", cause ? " " : "", cause ? cause : "");
+                     mu_field_text_or(note, "text", ""), mu_field_text_or(note, "id", ""),
+                     cause ? " " : "", cause ? arrow : "", cause ? " " : "", cause ? cause : "");
 }
 
 /* Returns how a timeline began, as the predicate of its node or resource. */
@@ -94,21 +92,16 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
         {"first_start_after_ms", "first start"},
         {"settled_after_ms", "idle"},
     };
-    const json_t *one;
-    size_t i;
 
     mu_output_format("FAILOVERS (times since the failure was detected; for "
                      "details, run: muster history ID)\n");
-    json_array_foreach(list, i, one)
-    {
-        const char *id = mu_field_text(one, "id");
-        const char *node = mu_field_text(one, "node");
+    mu_field_foreach_in(one, list) {
         char time[MU_TIME_SIZE];
         const char *resource = mu_field_text(one, "resource");
 
-        mu_output_format("  %-10s %s%s%s %s at %s", id ? id : "?",
+        mu_output_format("  %-10s %s%s%s %s at %s", mu_field_text_or(one, "id", "?"),
                          resource ? resource : "", resource ? " on " : "",
-                         node ? node : "?", beginning_of(one),
+                         mu_field_text_or(one, "node", "?"), beginning_of(one),
                          mu_timespec_localize(mu_field_text(one, "lost"), time));
         for (size_t j = 0; j < sizeof(steps) / sizeof(steps[0]); j++) {
             const json_t *ms = json_object_get(one, steps[j].name);
@@ -178,8 +171,6 @@ static int
 show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
 {
     json_t *history = NULL;
-    const json_t *note;
-    size_t i;
     const bool has_filters = json_object_size(request) > 0;
     const bool is_complete = has_chains || has_filters || tool->is_full;
     int code;
@@ -195,19 +186,15 @@ show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
         failovers_filter(history);
     }
     if (tool->is_json && has_chains) {
-        json_array_foreach(json_object_get(history, "notes"), i, note)
-        {
+        mu_field_foreach(note, history, "notes") {
             write_chained(tool, note);
         }
     } else if (!mu_tool_answer(tool, json_incref(history))) {
-        json_array_foreach(json_object_get(history, "notes"), i, note)
-        {
-            const char *kind = mu_field_text(note, "kind");
-
+        mu_field_foreach(note, history, "notes") {
             if (has_chains) {
                 write_chained(tool, note);
-            } else if (tool->is_full || mu_arguments_has(tool, "--kind") || !kind ||
-                       strcmp(kind, "begin") != 0) {
+            } else if (tool->is_full || mu_arguments_has(tool, "--kind") ||
+                       !mu_field_is(note, "kind", "begin")) {
                 write_note(tool, note);
             }
         }
@@ -340,19 +327,15 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
 {
     const json_t *settled = json_object_get(one, "settled_after_ms");
     const char *resource = mu_field_text(one, "resource");
-    const char *node = mu_field_text(one, "node");
     char time[MU_TIME_SIZE];
-    const json_t *step;
-    size_t i;
 
     (void)tool;
     mu_output_format("%s: %s%s%s %s at %s\n", mu_field_text(one, "id"),
                      resource ? resource : "", resource ? " on " : "",
-                     node ? node : "?", beginning_of(one),
+                     mu_field_text_or(one, "node", "?"), beginning_of(one),
                      mu_timespec_localize(mu_field_text(one, "lost"), time));
     write_fence_cause(one);
-    json_array_foreach(json_object_get(one, "steps"), i, step)
-    {
+    mu_field_foreach(step, one, "steps") {
         mu_output_format("  %8lld ms  %-13s %s\n",
                          (long long)mu_field_number(step, "after_ms"),
                          mu_field_text(step, "kind"),

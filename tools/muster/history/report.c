@@ -213,11 +213,8 @@ add_status(struct mu_report_archive *report)
         .width = 120, .is_ascii = true, .is_full = true};
     json_t *status = ask(report, json_pack("{s:s}", "request", "status"));
     struct mu_text_buffer text;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         const char *agent = mu_field_text(one, "agent");
         struct mu_agents_name name;
 
@@ -250,11 +247,8 @@ add_timelines(struct mu_report_archive *report)
     json_t *history = ask(report, json_pack("{s:s, s:i}", "request", "history",
                                             "limit", NOTES_MAX));
     json_t *timelines = json_array();
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(history, "failovers"), i, one)
-    {
+    mu_field_foreach(one, history, "failovers") {
         const char *id = mu_field_text(one, "id");
         json_t *full = id ? ask(report, json_pack("{s:s, s:s}", "request",
                                                   "timeline", "id", id))
@@ -275,15 +269,12 @@ static void
 add_survey(struct mu_report_archive *report)
 {
     json_t *machines = NULL;
-    const json_t *one;
-    size_t i;
 
     if (mu_machines_ask(report->tool, report->ipc, NULL, &machines)) {
         mu_text_buffer_add(&report->manifest,
                            "machines.json: cannot query the nodes\n");
     }
-    json_array_foreach(machines, i, one)
-    {
+    mu_field_foreach_in(one, machines) {
         if (!json_is_object(json_object_get(one, "facts"))) {
             mu_text_buffer_add(&report->manifest,
                                "machines.json: node \"%s\" did not respond\n",

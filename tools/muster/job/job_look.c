@@ -124,13 +124,10 @@ write_nodes(struct mu_arena *arena, const json_t *runs, struct mu_text_buffer *t
 {
     json_t *counts = json_object();
     const char *between = "on ";
-    const json_t *run;
     const char *node;
     json_t *count;
-    size_t i;
 
-    json_array_foreach(runs, i, run)
-    {
+    mu_field_foreach_in(run, runs) {
         node = mu_field_text(run, "node");
         if (node) {
             (void)json_object_set_new(counts, node,
@@ -175,13 +172,10 @@ mu_job_look_write(struct mu_tool *tool, const json_t *jobs, const char *heading)
                              .dispensable = 2,
                              .width = tool->width,
                              .is_color = tool->is_color};
-    const json_t *job;
-    size_t i;
 
     mu_table_add_heading(
         &table, 0, (const char *[]){"Job", "Name", "User", heading, "Tasks", "Node or reason"});
-    json_array_foreach(jobs, i, job)
-    {
+    mu_field_foreach_in(job, jobs) {
         enum mu_table_color color;
         const char *state = mu_job_text_state(job, &color);
 

@@ -139,12 +139,9 @@ run_find(const struct reader *reader, int64_t above, bool is_newest)
 {
     static const char *const lists[] = {"ends", "runs"};
     const json_t *found = NULL;
-    const json_t *run;
-    size_t i;
 
     for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++) {
-        json_array_foreach(json_object_get(reader->job, lists[k]), i, run)
-        {
+        mu_field_foreach(run, reader->job, lists[k]) {
             int64_t number = mu_field_number(run, "run");
 
             if (number > above &&
@@ -313,11 +310,10 @@ follow(struct reader *reader)
 static const char *
 file_name(const struct reader *reader, const json_t *run)
 {
-    const char *name = mu_field_text(reader->job, "name");
     const struct mu_job_order order = {
         .job = reader->task.id,
         .index = (uint32_t)mu_field_number(run, "part"),
-        .name = name ? name : "",
+        .name = mu_field_text_or(reader->job, "name", ""),
         .node = mu_field_text(run, "node"),
         .spec = {.output = mu_field_text(reader->job, "output"),
                  .is_output_pattern = mu_field_is_true(reader->job, "output_pattern")}};

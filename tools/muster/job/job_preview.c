@@ -188,11 +188,9 @@ effect_show(struct mu_tool *tool, const json_t *requests)
     struct mu_state *state;
     struct mu_loads loads;
     uint32_t coordinator;
-    const json_t *request;
     json_t *before;
     json_t *after;
     json_t *news;
-    size_t i;
     int worst = mu_snapshot_get_state(tool, &state, &coordinator);
 
     if (worst) {
@@ -200,8 +198,7 @@ effect_show(struct mu_tool *tool, const json_t *requests)
     }
     loads = loads_fetch(tool);
     before = jobs_settle(tool, state, &loads);
-    json_array_foreach(requests, i, request)
-    {
+    mu_field_foreach_in(request, requests) {
         int code = request_try(tool, state, request, &asked[asked_count]);
 
         asked_count += code == MU_TOOL_OK;

@@ -209,10 +209,8 @@ write_usage(struct mu_tool *tool, const json_t *job)
 static void
 write_end(struct mu_tool *tool, const json_t *job, const json_t *end)
 {
-    const char *node = mu_field_text(end, "node");
-
     mu_output_format("  task %lld on %s at %s: %s\n", (long long)mu_field_number(end, "part"),
-                     node ? node : "a removed node", mu_field_text(end, "ended"),
+                     mu_field_text_or(end, "node", "a removed node"), mu_field_text(end, "ended"),
                      mu_job_text_end(tool, job, end));
 }
 

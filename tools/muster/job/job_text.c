@@ -8,12 +8,9 @@
 static int64_t
 finished_count(const json_t *job)
 {
-    const json_t *run;
     int64_t count = 0;
-    size_t i;
 
-    json_array_foreach(json_object_get(job, "runs"), i, run)
-    {
+    mu_field_foreach(run, job, "runs") {
         count += mu_field_is_true(run, "finished");
     }
     return count;
@@ -74,11 +71,7 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
 static bool
 has_later_run(const json_t *runs, const json_t *end)
 {
-    const json_t *run;
-    size_t i;
-
-    json_array_foreach(runs, i, run)
-    {
+    mu_field_foreach_in(run, runs) {
         if (mu_field_number(run, "part") == mu_field_number(end, "part") &&
             mu_field_number(run, "run") > mu_field_number(end, "run")) {
             return true;

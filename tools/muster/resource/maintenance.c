@@ -330,9 +330,7 @@ mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
     struct mu_cib_edit edit;
     json_t *status = NULL;
     json_t *shown = json_array();
-    const json_t *one;
     int64_t now_ms;
-    size_t i;
     int code;
 
     code = mu_live_status(tool, &status);
@@ -340,8 +338,7 @@ mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = mu_cib_edit_open(tool, true, &edit);
     }
-    json_array_foreach(json_object_get(status, "overrides"), i, one)
-    {
+    mu_field_foreach(one, status, "overrides") {
         if (!code && mu_field_is(one, "kind", "maintenance")) {
             code = show_one(tool, edit.doc, one, now_ms, shown);
         }

@@ -472,11 +472,8 @@ static enum promotion
 promotion_find(const json_t *status, const struct place *place)
 {
     enum promotion found = PROMOTION_NONE;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         const enum promotion own = mu_field_is_true(one, "failed")          ? PROMOTION_FAILED
                                    : mu_field_is(one, "pending", "promote") ? PROMOTION_PENDING
                                                                             : PROMOTION_DONE;
@@ -501,11 +498,7 @@ promotion_find(const json_t *status, const struct place *place)
 static bool
 is_all_there(const json_t *status, const struct place *place)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
 
         if (mu_field_is(one, "kind", "primitive") && mu_live_is_below(status, one, place->resource) &&

@@ -285,11 +285,7 @@ mu_muster_resource_maintenance(struct mu_tool *tool, int argc, char **argv)
 static const char *
 group_find(const json_t *status, const char *id)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         const json_t *parent = mu_text_is_instance(mu_field_text(one, "id"), id)
                                    ? mu_live_resource(status, mu_field_text(one, "parent"))
                                    : NULL;
@@ -371,14 +367,8 @@ locations_build(const json_t *status, const char *id)
 {
     const char *kind = mu_live_placed_kind(status, id);
     json_t *locations = NULL;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
-        const json_t *node;
-        size_t k;
-
+    mu_field_foreach(one, status, "resources") {
         if (!mu_live_is_below(status, one, id)) {
             continue;
         }
@@ -386,8 +376,7 @@ locations_build(const json_t *status, const char *id)
         if (!mu_field_is(one, "kind", kind)) {
             continue; /* The members tell it. */
         }
-        json_array_foreach(json_object_get(one, "nodes"), k, node)
-        {
+        mu_field_foreach(node, one, "nodes") {
             (void)json_array_append_new(
                 locations, json_pack("{s:s?, s:s?, s:s?}", "node",
                                      json_string_value(node), "instance",
@@ -401,11 +390,7 @@ locations_build(const json_t *status, const char *id)
 static void
 locations_print(const char *id, const json_t *locations)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(locations, i, one)
-    {
+    mu_field_foreach_in(one, locations) {
         mu_output_format("resource %s is running on: %s%s\n", id,
                          mu_field_text(one, "node"),
                          mu_field_is(one, "role", "Promoted") ? " Promoted"
@@ -449,19 +434,13 @@ mu_muster_resource_locate(struct mu_tool *tool, int argc, char **argv)
 static void
 print_resource(const json_t *one)
 {
-    const char *role = mu_field_text(one, "role");
     const char *reason = mu_field_text(one, "reason");
     const char *agent = mu_field_text(one, "agent");
-    const json_t *node;
-    size_t i;
 
-    mu_output_format("%s%s\t(%s):\t %s",
-                     mu_field_text(one, "parent") ? "  " : "",
-                     mu_field_text(one, "id"),
-                     agent ? agent : mu_field_text(one, "kind"),
-                     role ? role : "?");
-    json_array_foreach(json_object_get(one, "nodes"), i, node)
-    {
+    mu_output_format("%s%s\t(%s):\t %s", mu_field_text(one, "parent") ? "  " : "",
+                     mu_field_text(one, "id"), agent ? agent : mu_field_text(one, "kind"),
+                     mu_field_text_or(one, "role", "?"));
+    mu_field_foreach(node, one, "nodes") {
         mu_output_format(" %s", json_string_value(node));
     }
     mu_output_format("%s%s%s\n", reason ? " (" : "", reason ? reason : "",
@@ -472,17 +451,14 @@ int
 mu_muster_resource_status(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *status;
-    const json_t *one;
     json_t *shown = json_array();
-    size_t i;
     int code = mu_live_status(tool, &status);
 
     if (code) {
         json_decref(shown);
         return code;
     }
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         bool is_shown = argc == 0;
 
         for (int k = 0; k < argc && !is_shown; k++) {
@@ -495,8 +471,7 @@ mu_muster_resource_status(struct mu_tool *tool, int argc, char **argv)
     if (argc > 0 && json_array_size(shown) == 0) {
         code = mu_error_no_resource(tool, argv[0]);
     } else if (!mu_tool_answer(tool, json_incref(shown))) {
-        json_array_foreach(shown, i, one)
-        {
+        mu_field_foreach_in(one, shown) {
             print_resource(one);
         }
     }

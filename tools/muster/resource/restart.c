@@ -70,11 +70,8 @@ check_by_status(struct mu_tool *tool, const struct restart *restart)
     for (int i = 0; i < restart->count && !code; i++) {
         bool is_running = false;
         bool would_stop = true;
-        const json_t *one;
-        size_t k;
 
-        json_array_foreach(json_object_get(status, "resources"), k, one)
-        {
+        mu_field_foreach(one, status, "resources") {
             if (mu_live_is_below(status, one, restart->ids[i]) &&
                 json_array_size(json_object_get(one, "nodes")) > 0) {
                 is_running = true;
@@ -125,11 +122,8 @@ static bool
 runs_as_wanted(const json_t *status, const char *id)
 {
     bool is_active = false;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
+    mu_field_foreach(one, status, "resources") {
         if (!mu_live_is_below(status, one, id)) {
             continue;
         }

@@ -76,11 +76,7 @@ mu_schedule_is_cloned(const struct mu_config *config, uint32_t resource)
 const json_t *
 mu_schedule_find_instance(const json_t *status, const char *id, const char *node)
 {
-    const json_t *instance;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "resources"), i, instance)
-    {
+    mu_field_foreach(instance, status, "resources") {
         const char *name = mu_field_text(instance, "id");
         const json_t *nodes = json_object_get(instance, "nodes");
         const char *place = json_string_value(json_array_get(nodes, 0));
@@ -105,11 +101,7 @@ mu_schedule_is_started(const json_t *instance)
 const char *
 mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node)
 {
-    const json_t *problem;
-    size_t i;
-
-    json_array_foreach(json_object_get(status, "problems"), i, problem)
-    {
+    mu_field_foreach(problem, status, "problems") {
         const char *what = mu_field_text(problem, "what");
         const char *command = mu_field_text(problem, "clear");
 

@@ -155,11 +155,8 @@ static void
 schedule_add(const struct listing *listing, uint32_t resource)
 {
     size_t count = json_array_size(listing->rows);
-    const json_t *node;
-    size_t i;
 
-    json_array_foreach(json_object_get(listing->status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, listing->status, "nodes") {
         if (mu_schedule_is_cloned(listing->config, resource)) {
             entry_add(listing, resource, mu_field_text(node, "name"));
         }
@@ -217,14 +214,11 @@ rows_print(struct mu_tool *tool, const json_t *rows)
                              .width = tool->width,
                              .is_color = tool->is_color};
     struct mu_text_buffer text;
-    const json_t *row;
-    size_t i;
 
     mu_table_add_heading(
         &table, 0,
         (const char *[]){"Schedule", "When", "State", "Node", "Next run", "Last run", "Result"});
-    json_array_foreach(rows, i, row)
-    {
+    mu_field_foreach_in(row, rows) {
         const json_t *last = json_object_get(row, "last");
         bool is_bad = mu_field_is(row, "state", "overdue") || mu_field_is(row, "state", "failed");
 
@@ -240,8 +234,7 @@ rows_print(struct mu_tool *tool, const json_t *rows)
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_table_write(&table, &text);
-    json_array_foreach(rows, i, row)
-    {
+    mu_field_foreach_in(row, rows) {
         if (mu_field_text(row, "reason")) {
             mu_text_buffer_add(&text, "%s: %s\n", mu_field_text(row, "name"),
                                mu_field_text(row, "reason"));

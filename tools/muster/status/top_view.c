@@ -86,7 +86,6 @@ add_header(struct screen *screen)
     const json_t *status = screen->input->status;
     const json_t *cluster = json_object_get(status, "cluster");
     const char *health = mu_field_text(status, "health");
-    const char *name = mu_field_text(cluster, "name");
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *armed = mu_self_fencing_text_count(status, screen->arena);
     size_t problems = json_array_size(json_object_get(screen->listed, "problems"));
@@ -97,11 +96,10 @@ add_header(struct screen *screen)
         return;
     }
     mu_text_buffer_init(&text, screen->arena);
-    mu_text_buffer_add(
-        &text, "cluster %s  %s %s%s   %s", name ? name : "?",
-        screen->view->is_ascii ? "*" : "●", health ? health : "unknown",
-        mu_muster_status_is_at_risk(status) ? " but at risk" : "",
-        mu_muster_status_quorum(status, "NO QUORUM", screen->arena));
+    mu_text_buffer_add(&text, "cluster %s  %s %s%s   %s", mu_field_text_or(cluster, "name", "?"),
+                       screen->view->is_ascii ? "*" : "●", health ? health : "unknown",
+                       mu_muster_status_is_at_risk(status) ? " but at risk" : "",
+                       mu_muster_status_quorum(status, "NO QUORUM", screen->arena));
     if (mu_field_is_true(cluster, "remote_fencing_paused")) {
         mu_text_buffer_add(&text, "   FENCING PAUSED");
     }
@@ -171,21 +169,15 @@ pad(struct screen *screen, const char *text, unsigned width)
 static unsigned
 name_width(const struct screen *screen)
 {
-    const json_t *resources = json_object_get(screen->listed, "resources");
-    const json_t *nodes = json_object_get(screen->listed, "nodes");
     unsigned width = 8;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(resources, i, one)
-    {
+    mu_field_foreach(one, screen->listed, "resources") {
         unsigned length = mu_table_length(mu_field_text(one, "id")) +
                           (mu_field_text(one, "parent") ? 4 : 0);
 
         width = length > width ? length : width;
     }
-    json_array_foreach(nodes, i, one)
-    {
+    mu_field_foreach(one, screen->listed, "nodes") {
         unsigned length = mu_table_length(mu_field_text(one, "name"));
 
         width = length > width ? length : width;
@@ -265,7 +257,6 @@ depth_of(const struct screen *screen, const json_t *resource)
 static const char *
 cell_of(const struct screen *screen, const json_t *resource, const char *node)
 {
-    const char *role = mu_field_text(resource, "role");
     const json_t *nodes = json_object_get(resource, "nodes");
 
     if (!node || !mu_field_contains(nodes, node)) {
@@ -283,7 +274,7 @@ cell_of(const struct screen *screen, const json_t *resource, const char *node)
     if (mu_field_text(resource, "pending")) {
         return screen->view->is_ascii ? "~" : "◌";
     }
-    if (role && strcmp(role, "Promoted") == 0) {
+    if (mu_field_is(resource, "role", "Promoted")) {
         return screen->view->is_ascii ? "P" : "◆";
     }
     return screen->view->is_ascii ? "*" : "●";
@@ -296,14 +287,11 @@ cell_width(const struct screen *screen)
     size_t count = json_array_size(nodes);
     unsigned room = screen->view->width / 2;
     unsigned width = 3;
-    const json_t *one;
-    size_t i;
 
     if (count > GRID_NODES_MAX || screen->input->folded) {
         return 0;
     }
-    json_array_foreach(nodes, i, one)
-    {
+    mu_field_foreach_in(one, nodes) {
         unsigned length = mu_table_length(mu_field_text(one, "name")) + 2;
 
         width = length > width ? length : width;
@@ -340,8 +328,6 @@ add_resource_row(struct screen *screen, const json_t *resource)
     const char *note = note_of(screen, resource);
     const char *since = age(screen, resource, "since");
     struct mu_text_buffer text;
-    const json_t *node;
-    size_t i;
 
     mu_text_buffer_init(&text, screen->arena);
     mu_text_buffer_add(&text, "%s",
@@ -354,8 +340,7 @@ add_resource_row(struct screen *screen, const json_t *resource)
         mu_text_buffer_add(&text, "%s", places_of(screen, resource));
         nodes = NULL;
     }
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         mu_text_buffer_add(&text, "%s",
                            pad(screen, cell_of(screen, resource, mu_field_text(node, "name")),
                                screen->cell_width));
@@ -377,8 +362,6 @@ add_grid_head(struct screen *screen)
 {
     const json_t *nodes = json_object_get(screen->input->status, "nodes");
     struct mu_text_buffer text;
-    const json_t *node;
-    size_t i;
 
     mu_text_buffer_init(&text, screen->arena);
     mu_text_buffer_add(&text, "%s", pad(screen, "NAME", screen->name_width));
@@ -387,8 +370,7 @@ add_grid_head(struct screen *screen)
                            pad(screen, "NODE", PLACES_WIDTH));
         nodes = NULL;
     }
-    json_array_foreach(nodes, i, node)
-    {
+    mu_field_foreach_in(node, nodes) {
         mu_text_buffer_add(&text, "%s",
                            pad(screen, mu_field_text(node, "name"), screen->cell_width));
     }
@@ -475,11 +457,10 @@ static void
 add_event(struct screen *screen, const json_t *event, bool is_row)
 {
     const char *at = mu_field_text(event, "at");
-    const char *text = mu_field_text(event, "text");
     const json_t *operation = json_object_get(event, "operation");
     const char *line =
-        mu_text_make(screen->arena, "  %.12s  %s",
-                     at && strlen(at) > 11 ? at + 11 : "", text ? text : "");
+        mu_text_make(screen->arena, "  %.12s  %s", at && strlen(at) > 11 ? at + 11 : "",
+                     mu_field_text_or(event, "text", ""));
     enum mu_table_color color = operation && !mu_field_is_true(operation, "ok")
                                     ? MU_TABLE_RED
                                     : MU_TABLE_PLAIN;
@@ -517,22 +498,16 @@ add_foot(struct screen *screen, const char *keys)
 static void
 build_main(struct screen *screen)
 {
-    const json_t *nodes = json_object_get(screen->listed, "nodes");
-    const json_t *resources = json_object_get(screen->listed, "resources");
     const json_t *flights = json_object_get(screen->input->plan, "flights");
     size_t flying = json_array_size(flights);
     unsigned events = screen->view->height >= TALL ? EVENTS_SHOWN_MAX : 0;
     unsigned shown =
         flying < FLIGHTS_SHOWN_MAX ? (unsigned)flying : FLIGHTS_SHOWN_MAX;
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(nodes, i, one)
-    {
+    mu_field_foreach(one, screen->listed, "nodes") {
         add_node_row(screen, one);
     }
-    json_array_foreach(resources, i, one)
-    {
+    mu_field_foreach(one, screen->listed, "resources") {
         add_resource_row(screen, one);
     }
     add_grid_head(screen);
@@ -563,11 +538,7 @@ add_text(struct screen *screen, const char *text)
 static void
 add_usage(struct screen *screen, const json_t *resource)
 {
-    const json_t *node;
-    size_t i;
-
-    json_array_foreach(json_object_get(screen->input->status, "nodes"), i, node)
-    {
+    mu_field_foreach(node, screen->input->status, "nodes") {
         const char *name = word_of(node, "name");
         const char *usage = mu_load_text_resource(node, word_of(resource, "id"), screen->arena);
 
@@ -597,8 +568,6 @@ build_resource(struct screen *screen)
     const json_t *one =
         mu_field_find(json_object_get(screen->input->status, "resources"), "id",
                       screen->view->item);
-    const json_t *event;
-    size_t i;
 
     if (!one) {
         row_add(screen, MU_TABLE_YELLOW,
@@ -627,8 +596,7 @@ build_resource(struct screen *screen)
                                             : "  none available");
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "HISTORY");
-    json_array_foreach(screen->input->events, i, event)
-    {
+    mu_field_foreach_in(event, screen->input->events) {
         const char *resource = mu_field_text(event, "resource");
 
         if (resource && screen->view->item &&
@@ -649,9 +617,7 @@ build_node(struct screen *screen)
     const char *item = screen->view->item ? screen->view->item : "?";
     const json_t *node =
         mu_field_find(json_object_get(status, "nodes"), "name", item);
-    const json_t *one;
     const char *name;
-    size_t i;
 
     if (!node) {
         row_add(screen, MU_TABLE_YELLOW,
@@ -665,12 +631,10 @@ build_node(struct screen *screen)
     }
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "RESOURCES");
-    json_array_foreach(json_object_get(status, "resources"), i, one)
-    {
-        const char *kind = mu_field_text(one, "kind");
+    mu_field_foreach(one, status, "resources") {
         const char *cell = cell_of(screen, one, item);
 
-        if (*cell && kind && strcmp(kind, "primitive") == 0) {
+        if (*cell && mu_field_is(one, "kind", "primitive")) {
             const char *usage = mu_load_text_resource(node, word_of(one, "id"), screen->arena);
 
             row_add(screen, MU_TABLE_PLAIN,
@@ -691,11 +655,8 @@ build_node(struct screen *screen)
     }
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "HISTORY");
-    json_array_foreach(screen->input->events, i, one)
-    {
-        const char *at = mu_field_text(one, "node");
-
-        if (at && strcmp(at, item) == 0) {
+    mu_field_foreach_in(one, screen->input->events) {
+        if (mu_field_is(one, "node", item)) {
             add_event(screen, one, true);
         }
     }

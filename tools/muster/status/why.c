@@ -438,11 +438,7 @@ fencing_get(struct answer *answer)
 static const char *
 pending_cause(struct answer *answer, const char *node)
 {
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(fencing_get(answer), i, one)
-    {
+    mu_field_foreach_in(one, fencing_get(answer)) {
         if (mu_field_is(one, "target", node) && !mu_field_text(one, "ended") &&
             !mu_field_is(one, "action", "on")) {
             return mu_field_text(one, "cause");
@@ -464,7 +460,6 @@ write_fencings(struct answer *answer, const char *node, const char *id)
     json_array_foreach(all, i, one)
     {
         const char *target = mu_field_text(one, "target");
-        const char *cause = mu_field_text(one, "cause");
         const char *action = mu_field_text(one, "action");
 
         if (!target || !action || strcmp(action, "on") == 0 ||
@@ -472,12 +467,11 @@ write_fencings(struct answer *answer, const char *node, const char *id)
               (id && mu_field_is(one, "cause_resource", id)))) {
             continue;
         }
-        mu_text_buffer_add(&answer->text,
-                           "  fencing of %s (%s) at %s: %s%s%s\n    cause: %s\n",
-                           target, action, mu_field_text(one, "asked"),
-                           mu_field_text(one, "state"),
+        mu_text_buffer_add(&answer->text, "  fencing of %s (%s) at %s: %s%s%s\n    cause: %s\n",
+                           target, action, mu_field_text(one, "asked"), mu_field_text(one, "state"),
                            mu_field_is_true(one, "by_lease") ? " (by lease)" : "",
-                           mu_self_fencing_text_power(one), cause ? cause : "not recorded");
+                           mu_self_fencing_text_power(one),
+                           mu_field_text_or(one, "cause", "not recorded"));
         if (mu_field_text(one, "waiting_for")) {
             mu_text_buffer_add(&answer->text, "    waiting for: %s\n",
                                mu_field_text(one, "waiting_for"));
@@ -581,11 +575,8 @@ write_failed_drills(struct answer *answer, const char *id)
 {
     const json_t *drill = json_object_get(json_object_get(status_get(answer), "cluster"), "drill");
     const char *asked = node_name(answer, answer->node);
-    const json_t *one;
-    size_t i;
 
-    json_array_foreach(json_object_get(drill, "findings"), i, one)
-    {
+    mu_field_foreach(one, drill, "findings") {
         const char *resource = mu_field_text(one, "resource");
         const char *node = mu_field_text(one, "node");
 
