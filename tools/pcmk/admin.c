@@ -65,7 +65,7 @@ answer_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
 static int
 print_coordinator(struct mu_tool *tool, const struct call *call)
 {
-    json_t *nodes;
+    json_auto_t *nodes = NULL;
     int code = mu_pcmk_nodes(tool, &nodes);
     const char *name = mu_field_text(nodes, "coordinator");
 
@@ -80,7 +80,6 @@ print_coordinator(struct mu_tool *tool, const struct call *call)
             tool, MU_PCMK_ERROR,
             "there is no DC: the cluster has no quorum, or is starting");
     }
-    json_decref(nodes);
     return code;
 }
 
@@ -140,7 +139,7 @@ print_nodes(struct mu_tool *tool, const struct call *call)
     static const char *const types[] = {"cluster", "guest", "remote"};
     const char *wanted = call->argument ? call->argument : "all";
     struct mu_text_buffer text;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_pcmk_query(tool, "error: Command failed", &edit);
 
     if (code) {
@@ -152,7 +151,6 @@ print_nodes(struct mu_tool *tool, const struct call *call)
             nodes_add(&text, call, mu_doc_root(edit.doc), types[i]);
         }
     }
-    mu_cib_edit_close(&edit);
     if (mu_pcmk_result_wants_xml()) {
         mu_output_xml(text.data
                           ? mu_text_make(&tool->arena,

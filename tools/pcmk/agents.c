@@ -173,7 +173,7 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
     static const char *const added[] = {"stop", "start"};
     const struct mu_doc_element *actions;
     struct mu_text_buffer text;
-    struct mu_doc *doc;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
 
     if (mu_doc_parse(mu_tool_span(xml, size), &doc, NULL)) {
         return xml;
@@ -193,7 +193,6 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_pretty(mu_doc_root(doc), 0, &text);
-    mu_doc_free(doc);
     return text.data;
 }
 

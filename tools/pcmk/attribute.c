@@ -12,6 +12,7 @@
 #include "model/cib_update.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/config/cib_file.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/daemon.h"
 #include "tools/pcmk/pairs.h"
 #include "tools/pcmk/pcmk.h"
@@ -300,7 +301,7 @@ change_matching(struct work *work)
 {
     const struct call *call = work->call;
     const struct mu_pcmk_pairs all = work->pairs;
-    struct mu_doc *doc = mu_doc_copy(work->edit->doc);
+    MU_XML_AUTO struct mu_doc *doc = mu_doc_copy(work->edit->doc);
     const struct mu_doc_element *pair = mu_pcmk_pairs_next(&all, doc, NULL);
     int code = pair || work->nodes || call->command == 'D' ? MU_PCMK_OK
                                                            : missing(call);
@@ -315,7 +316,6 @@ change_matching(struct work *work)
             }
         }
     }
-    mu_doc_free(doc);
     return code;
 }
 
@@ -436,7 +436,7 @@ run_on_daemon(struct call *call)
 {
     struct mu_cib_edit edit = {0};
     struct work work = {.call = call, .pairs = call->pairs, .edit = &edit};
-    json_t *nodes;
+    json_auto_t *nodes = NULL;
     int code = mu_pcmk_nodes(call->tool, &nodes);
 
     if (code) {
@@ -451,7 +451,6 @@ run_on_daemon(struct call *call)
     work.pairs.set = NULL;
     code = call->node ? work_do(&work) : MU_PCMK_NOT_CONNECTED;
     mu_doc_free(edit.doc);
-    json_decref(nodes);
     return code;
 }
 
@@ -591,14 +590,12 @@ mu_pcmk_attribute_run(struct mu_tool *tool, int argc, char **argv)
 static bool
 is_on_remote_node(struct mu_tool *tool)
 {
-    json_t *nodes = NULL;
+    json_auto_t *nodes = NULL;
     const char *kind = tool->file || mu_pcmk_nodes(tool, &nodes)
                            ? NULL
                            : mu_field_text(mu_pcmk_find_node(nodes, NULL), "kind");
-    bool is_remote = kind && strcmp(kind, "member") != 0;
 
-    json_decref(nodes);
-    return is_remote;
+    return kind && strcmp(kind, "member") != 0;
 }
 
 int
@@ -627,17 +624,14 @@ static bool
 is_standby_permanent(struct call *call)
 {
     struct mu_pcmk_pairs pairs = call->pairs;
-    struct mu_cib_edit edit;
-    bool is_found;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
 
     if (mu_cib_edit_open(call->tool, false, &edit)) {
         return false;
     }
     pairs.section = MU_PCMK_SECTION_NODES;
-    is_found = mu_pcmk_pairs_select_node(&pairs, edit.doc, call->node) &&
-               mu_pcmk_pairs_next(&pairs, edit.doc, NULL);
-    mu_cib_edit_close(&edit);
-    return is_found;
+    return mu_pcmk_pairs_select_node(&pairs, edit.doc, call->node) &&
+           mu_pcmk_pairs_next(&pairs, edit.doc, NULL);
 }
 
 /* Without a lifetime, an update is permanent; query and delete cover both. */

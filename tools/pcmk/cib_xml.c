@@ -53,7 +53,7 @@ mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
     bool is_versioned =
         feature_set && mu_text_natural_cmp(feature_set, "3.0.5") >= 0;
     char *digest = mu_arena_new(&tool->arena, char, MU_DIGEST_TEXT_SIZE);
-    struct mu_doc *copy = mu_doc_copy(doc);
+    MU_XML_AUTO struct mu_doc *copy = mu_doc_copy(doc);
     struct mu_doc_element *root = mu_doc_edit(copy, mu_doc_root(copy));
     const char *text;
 
@@ -66,7 +66,6 @@ mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
     text = mu_cib_file_xml(&tool->arena, root, false);
     text = is_versioned ? text : mu_text_make(&tool->arena, " %s\n", text);
     mu_digest_md5_text(text, strlen(text), digest);
-    mu_doc_free(copy);
     return digest;
 }
 

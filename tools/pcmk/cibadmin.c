@@ -301,7 +301,7 @@ static int
 answer_print(struct mu_tool *tool, const struct call *call,
              const struct mu_doc_path *found)
 {
-    struct mu_doc *answer;
+    MU_XML_AUTO struct mu_doc *answer = NULL;
     int code = MU_PCMK_OK;
 
     if (call->is_path) {
@@ -324,7 +324,6 @@ answer_print(struct mu_tool *tool, const struct call *call,
     } else {
         mu_pcmk_xml_print(tool, mu_doc_root(answer));
     }
-    mu_doc_free(answer);
     return code;
 }
 
@@ -334,7 +333,7 @@ query(struct mu_tool *tool, const struct call *call)
     const struct mu_doc_element *section;
     struct mu_doc_path found = {.items = &section};
     struct mu_errbuf err = {0};
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (code) {
@@ -356,7 +355,6 @@ query(struct mu_tool *tool, const struct call *call)
                    ? answer_print(tool, call, &found)
                    : report(tool, "cib_query", mu_pcmk_xml_refusal(-ENXIO));
     }
-    mu_cib_edit_close(&edit);
     return code;
 }
 
@@ -364,7 +362,7 @@ static void
 failed_print(struct mu_tool *tool, const struct mu_doc_element *failed,
              const char *reason)
 {
-    struct mu_doc *doc = mu_doc_new("failed");
+    MU_XML_AUTO struct mu_doc *doc = mu_doc_new("failed");
     struct mu_doc_element *update =
         mu_xml_add(mu_doc_edit(doc, mu_doc_root(doc)), "failed_update",
                    MU_XML_PAIRS("id", mu_doc_get(failed, "id"), "object_type",
@@ -373,7 +371,6 @@ failed_print(struct mu_tool *tool, const struct mu_doc_element *failed,
 
     mu_doc_append(update, mu_doc_make_copy(doc, failed));
     mu_pcmk_xml_print(tool, mu_doc_root(doc));
-    mu_doc_free(doc);
 }
 
 static int
@@ -433,13 +430,12 @@ digest_print(struct mu_tool *tool, const struct call *call)
 static int
 empty_print(struct mu_tool *tool, const char *schema)
 {
-    struct mu_doc *doc = mu_cib_request_empty(1);
+    MU_XML_AUTO struct mu_doc *doc = mu_cib_request_empty(1);
 
     if (schema) {
         mu_doc_set(mu_doc_edit(doc, mu_doc_root(doc)), "validate-with", schema);
     }
     mu_pcmk_xml_print(tool, mu_doc_root(doc));
-    mu_doc_free(doc);
     return MU_PCMK_OK;
 }
 

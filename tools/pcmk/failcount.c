@@ -142,7 +142,7 @@ mu_pcmk_attribute_failcount(struct mu_tool *tool, int argc, char **argv)
     int code = options_read(tool, argc, argv, &call);
     int64_t interval_ms = call.operation ? 0 : -1;
     const json_t *node;
-    json_t *nodes = NULL;
+    json_auto_t *nodes = NULL;
 
     if (!code && call.interval &&
         mu_text_parse_user_duration(call.interval, &interval_ms)) {
@@ -169,6 +169,5 @@ mu_pcmk_attribute_failcount(struct mu_tool *tool, int argc, char **argv)
     if (!code && call.what == 'C') {
         code = mu_pcmk_resource_perform(tool, &call);
     }
-    json_decref(nodes);
     return code;
 }

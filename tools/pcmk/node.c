@@ -112,7 +112,7 @@ int
 mu_pcmk_node_run(struct mu_tool *tool, int argc, char **argv)
 {
     const char *id = NULL;
-    json_t *nodes;
+    json_auto_t *nodes = NULL;
     int what = 0;
     int code;
     int c;
@@ -160,6 +160,5 @@ mu_pcmk_node_run(struct mu_tool *tool, int argc, char **argv)
         list(nodes, what == 'p');
         break;
     }
-    json_decref(nodes);
     return code;
 }

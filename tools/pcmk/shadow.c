@@ -146,18 +146,15 @@ copy_write(struct mu_tool *tool, const struct call *call,
 static int
 create_empty(struct mu_tool *tool, const struct call *call)
 {
-    struct mu_doc *doc = mu_cib_request_empty(0);
+    MU_XML_AUTO struct mu_doc *doc = mu_cib_request_empty(0);
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
-    int code;
 
     if (call->schema) {
         mu_doc_set(root, "validate-with", call->schema);
     }
     mu_output_format("Created new %s configuration\n",
                      mu_doc_get(root, "validate-with"));
-    code = copy_write(tool, call, doc);
-    mu_doc_free(doc);
-    return code;
+    return copy_write(tool, call, doc);
 }
 
 /* The status and the attributes of a cluster's <cib> move by themselves. */

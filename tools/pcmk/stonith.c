@@ -319,7 +319,7 @@ wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
 static int
 fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
 {
-    json_t *fencing = NULL;
+    json_auto_t *fencing = NULL;
     int64_t now_ms = mu_tool_now_ms();
     int code = fencing_of(tool, &fencing);
     const json_t *one = newest(fencing, call->node);
@@ -327,7 +327,6 @@ fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
     bool is_under_way = strcmp(word, "pending") == 0;
     bool is_done = strcmp(word, "success") == 0 && mu_field_time_or(one, "ended", 0) >= since_ms;
 
-    json_decref(fencing);
     if (code || is_done) {
         return code;
     }
@@ -477,7 +476,7 @@ last_print(struct mu_tool *tool, const char *node, const json_t *last)
 static int
 history(struct mu_tool *tool, const struct call *call)
 {
-    json_t *fencing;
+    json_auto_t *fencing = NULL;
     int code = fencing_of(tool, &fencing);
 
     if (!code && call->what == 'h') {
@@ -485,7 +484,6 @@ history(struct mu_tool *tool, const struct call *call)
     } else if (!code) {
         history_print(tool, call, fencing);
     }
-    json_decref(fencing);
     return code;
 }
 
@@ -581,7 +579,7 @@ int
 mu_pcmk_stonith_dlm(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call = {.timeout_ms = DLM_WAIT_MS};
-    json_t *nodes = NULL;
+    json_auto_t *nodes = NULL;
     int64_t id = 0;
     int64_t failed_s = 0;
     int code;
@@ -598,7 +596,6 @@ mu_pcmk_stonith_dlm(struct mu_tool *tool, int argc, char **argv)
                 mu_arena_strdup(&tool->arena, mu_field_text(one, "name"));
         }
     }
-    json_decref(nodes);
     if (code) {
         return code;
     }

@@ -70,11 +70,10 @@ mu_pcmk_transient_target(const char *name)
 int
 mu_pcmk_transient_local(struct mu_tool *tool, const char **ret_name)
 {
-    json_t *nodes;
+    json_auto_t *nodes = NULL;
     int code = mu_pcmk_nodes(tool, &nodes);
 
     *ret_name = mu_arena_strdup(&tool->arena, mu_field_text(nodes, "local"));
-    json_decref(nodes);
     return code || *ret_name ? code : MU_PCMK_NOT_CONNECTED;
 }
 
@@ -202,7 +201,7 @@ int
 mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call = {.command = 'Q'};
-    json_t *nodes;
+    json_auto_t *nodes = NULL;
     int option;
     int code;
 
@@ -238,6 +237,5 @@ mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
         code = call.command == 'Q' ? query(tool, &call, nodes)
                                    : change(tool, &call, nodes);
     }
-    json_decref(nodes);
     return code;
 }

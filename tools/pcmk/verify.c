@@ -13,6 +13,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
 #include "tools/common/config/validate.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
@@ -174,7 +175,7 @@ int
 mu_pcmk_verify_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call = {.is_live = false};
-    struct mu_doc *doc = NULL;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
     int code;
     int c;
 
@@ -193,6 +194,5 @@ mu_pcmk_verify_run(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = verify(tool, &call, doc);
     }
-    mu_doc_free(doc);
     return code;
 }

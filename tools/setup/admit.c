@@ -151,23 +151,19 @@ candidate_read(const json_t *hello, const struct mu_ringconf *conf,
 static bool
 is_member(struct mu_tool *tool, const char *name)
 {
-    json_t *status = NULL;
-    bool is_so = mu_live_status(tool, &status) == MU_TOOL_OK &&
-                 mu_field_is_true(mu_live_node(status, name), "online");
+    json_auto_t *status = NULL;
 
-    json_decref(status);
-    return is_so;
+    return mu_live_status(tool, &status) == MU_TOOL_OK &&
+           mu_field_is_true(mu_live_node(status, name), "online");
 }
 
 static bool
 is_remote_node(struct mu_tool *tool, const char *name)
 {
-    json_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_status(tool);
     const json_t *node = mu_field_find_any_case(json_object_get(status, "nodes"), "name", name);
-    bool is_so = node && mu_status_fold_is_remote(node);
 
-    json_decref(status);
-    return is_so;
+    return node && mu_status_fold_is_remote(node);
 }
 
 /* Adds it to the nodelist, where it may be from an attempt that did not end.
@@ -260,7 +256,7 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
     struct mu_errbuf err = {.text = "cannot read corosync.conf on the existing "
                                     "cluster node"};
     uint32_t round_trip_us = 0;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     char *text = NULL;
     bool is_there;
 
@@ -284,7 +280,6 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
     is_there = mu_setup_channel_send(channel, package_make(tool, conf.key_path)) == 0 &&
                mu_setup_channel_receive(channel, JOINED_MS, &answer) == 0 &&
                mu_field_is_true(answer, "joined");
-    json_decref(answer);
     if (!is_there && !is_member(tool, node.name)) {
         syslog(LOG_WARNING,
                "node \"%s\" failed to join; removing it from "

@@ -9,6 +9,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/output.h"
 #include "tools/setup/adopt.h"
+#include "tools/common/config/xml.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
@@ -20,7 +21,7 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
             const char **ret_left)
 {
     struct mu_tool *tool = adopt->tool;
-    struct mu_doc *cib = NULL;
+    MU_XML_AUTO struct mu_doc *cib = NULL;
     int code;
 
     /* These can be left from an earlier change. */
@@ -37,7 +38,6 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
         code = mu_handover_save(tool, cib, adopt->to.saved_cib);
     }
     code = code ? code : mu_adopt_sbd_record(adopt, cib);
-    mu_doc_free(cib);
     if (code || mu_adopt_save_enabled(adopt, &adopt->from) ||
         mu_adopt_save_enabled(adopt, &adopt->to) ||
         mu_setup_state_retire_in(tool, adopt->to.manager.state,
@@ -202,7 +202,7 @@ run(struct mu_adopt *adopt)
 {
     const struct mu_setup_manager *from = &adopt->from.manager;
     bool is_active = mu_setup_manager_is_active(from);
-    struct mu_doc *cib =
+    MU_XML_AUTO struct mu_doc *cib =
         is_active ? mu_setup_manager_try_cib(adopt->tool, from) : NULL;
     int code = MU_TOOL_OK;
 
@@ -218,7 +218,6 @@ run(struct mu_adopt *adopt)
         }
         code = code ? code : change(adopt, cib);
     }
-    mu_doc_free(cib);
     return code;
 }
 

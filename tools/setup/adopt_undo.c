@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
@@ -112,14 +113,11 @@ static bool
 can_stop(const struct mu_adopt *adopt)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
-    struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, to);
-    bool is_safe =
-        cib ? mu_handover_is_blank(cib) || mu_handover_is_in_maintenance(cib)
-            : !mu_setup_manager_is_active(to) ||
-                  !mu_setup_manager_has_config(adopt->tool, to);
+    MU_XML_AUTO struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, to);
 
-    mu_doc_free(cib);
-    return is_safe;
+    return cib ? mu_handover_is_blank(cib) || mu_handover_is_in_maintenance(cib)
+               : !mu_setup_manager_is_active(to) ||
+                     !mu_setup_manager_has_config(adopt->tool, to);
 }
 
 int

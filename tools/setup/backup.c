@@ -65,7 +65,7 @@ collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
     const struct mu_setup_file *conf = &machine->files[0];
     const struct mu_setup_file *key = &machine->files[1];
     struct mu_text_buffer xml;
-    struct mu_cib_edit edit = {0};
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = conf->before ? mu_cib_edit_open(tool, false, &edit)
                             : mu_tool_fail(tool, MU_SETUP_CONF
                                            " not found; run the command on a "
@@ -76,7 +76,6 @@ collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
     }
     mu_text_buffer_init(&xml, &tool->arena);
     mu_doc_write_file(edit.doc, &xml);
-    mu_cib_edit_close(&edit);
     member_add(tool, archive, MU_SETUP_BACKUP_CIB, xml.data, xml.length);
     member_add(tool, archive, MU_SETUP_BACKUP_CONF, conf->before, conf->size);
     if (key->before) {

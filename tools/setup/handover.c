@@ -280,7 +280,7 @@ int
 mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
                   const struct mu_doc *cib)
 {
-    struct mu_doc *expected = mu_doc_copy(cib);
+    MU_XML_AUTO struct mu_doc *expected = mu_doc_copy(cib);
     size_t count = mu_handover_convert(tool, to, expected);
     int code;
 
@@ -292,7 +292,6 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
     }
     matches_remove(expected, is_lost_status);
     code = mu_handover_save(tool, expected, scratch_file);
-    mu_doc_free(expected);
     if (code) {
         return code;
     }
@@ -310,7 +309,7 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
 int
 mu_handover_check_end(struct mu_tool *tool, const struct mu_setup_manager *to)
 {
-    struct mu_doc *cib = NULL;
+    MU_XML_AUTO struct mu_doc *cib = NULL;
     int code = idle_wait(tool, to, "wait for the probes");
 
     if (!code) {
@@ -323,7 +322,6 @@ mu_handover_check_end(struct mu_tool *tool, const struct mu_setup_manager *to)
     if (!code) {
         code = plan_check(tool, to, cib);
     }
-    mu_doc_free(cib);
     return code;
 }
 
@@ -436,7 +434,7 @@ mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
 int
 mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
 {
-    struct mu_doc *cib = NULL;
+    MU_XML_AUTO struct mu_doc *cib = NULL;
     int code = mu_setup_manager_cib(tool, to, &cib);
 
     if (!code && mu_handover_is_marked(cib)) {
@@ -453,7 +451,6 @@ mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
             (void)mu_setup_manager_run(tool, to, wait_arguments, NULL);
         }
     }
-    mu_doc_free(cib);
     (void)unlink(scratch_file);
     return code;
 }
@@ -535,7 +532,7 @@ static int
 configuration_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
                     const struct mu_doc *cib)
 {
-    struct mu_doc *bare = mu_doc_copy(cib);
+    MU_XML_AUTO struct mu_doc *bare = mu_doc_copy(cib);
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &tool->arena);
@@ -543,7 +540,6 @@ configuration_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
     (void)mu_handover_convert(tool, to, bare);
     mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"),
                         0, &text);
-    mu_doc_free(bare);
     return file_save(tool, &text, scratch_file)
                ? MU_TOOL_FAILED
                : step_run(tool, to, "load the configuration",

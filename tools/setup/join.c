@@ -204,7 +204,7 @@ set_up(struct mu_tool *tool, struct join *join)
 static int
 finish(struct mu_tool *tool, struct join *join, int code)
 {
-    json_t *message = NULL;
+    json_auto_t *message = NULL;
     const char *next;
     int result;
 
@@ -223,7 +223,6 @@ finish(struct mu_tool *tool, struct join *join, int code)
                                 "new node:",
                          next);
     }
-    json_decref(message);
     return result;
 }
 

@@ -315,23 +315,18 @@ mu_setup_machine_status(struct mu_tool *tool)
 bool
 mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name)
 {
-    json_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_status(tool);
     const json_t *cluster = json_object_get(status, "cluster");
-    bool is_so = mu_field_is(cluster, "local", name) &&
-                 mu_field_is_true(cluster, "quorate");
 
-    json_decref(status);
-    return is_so;
+    return mu_field_is(cluster, "local", name) && mu_field_is_true(cluster, "quorate");
 }
 
 bool
 mu_setup_machine_has_services(struct mu_tool *tool)
 {
-    json_t *status = mu_setup_machine_status(tool);
-    bool is_so = json_array_size(json_object_get(status, "resources")) > 0;
+    json_auto_t *status = mu_setup_machine_status(tool);
 
-    json_decref(status);
-    return is_so;
+    return json_array_size(json_object_get(status, "resources")) > 0;
 }
 
 int

@@ -118,7 +118,7 @@ int
 mu_setup_members_check(struct mu_tool *tool, const char *absent,
                        struct mu_errbuf *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int code = mu_client_get(tool, "nodes", &result);
 
     mu_errbuf_set(err, "musterd on this node is not responding");
@@ -133,7 +133,6 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent,
             code = MU_TOOL_FAILED;
         }
     }
-    json_decref(result);
     return code ? -EIO : 0;
 }
 
@@ -159,15 +158,11 @@ mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err)
 int
 mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
 {
-    json_t *stop =
-        json_pack("{s:b, s:s*}", "stop", 1, "destroy_except", destroy_except);
+    json_auto_t *stop = json_pack("{s:b, s:s*}", "stop", 1, "destroy_except", destroy_except);
     const struct mu_node_query query = query_of(tool, stop);
-    json_t *result = NULL;
-    int code = mu_client_ask(tool, mu_machines_request(tool, &query), &result);
+    json_auto_t *result = NULL;
 
-    json_decref(result);
-    json_decref(stop);
-    return code;
+    return mu_client_ask(tool, mu_machines_request(tool, &query), &result);
 }
 
 /* Corosync is busy while it forms a ring, which a quorum device prolongs. */
@@ -207,7 +202,7 @@ mu_setup_members_change(struct mu_tool *tool,
 {
     json_t *name = json_sprintf("%lld-%u", (long long)mu_tool_now_ms(),
                                 (unsigned)getpid());
-    json_t *ignored = NULL;
+    json_auto_t *ignored = NULL;
     int error = mu_setup_members_check(tool, change->absent, err);
 
     (void)json_object_set(change->change, "change", name);
@@ -224,7 +219,6 @@ mu_setup_members_change(struct mu_tool *tool,
             (void)ask(tool, change->undo, &ignored);
         }
     }
-    json_decref(ignored);
     json_decref(change->change);
     json_decref(change->undo);
     return error;

@@ -49,7 +49,7 @@ mu_setup_remote_offer_prepare(struct mu_tool *tool, const char *key_path,
                               struct mu_setup_remote_offer *offer)
 {
     const struct mu_config *config;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     struct mu_errbuf err;
     int code;
 
@@ -70,7 +70,6 @@ mu_setup_remote_offer_prepare(struct mu_tool *tool, const char *key_path,
     if (config && mu_setup_remote_entry_check_guest(config, offer->guest, &err)) {
         code = mu_tool_fail(tool, "%s", err.text);
     }
-    mu_cib_edit_close(&edit);
     return code;
 }
 
@@ -139,7 +138,7 @@ static void
 keys_send(struct batch *batch)
 {
     struct mu_cib_edit edit;
-    json_t *status = mu_setup_machine_status(&batch->tool);
+    json_auto_t *status = mu_setup_machine_status(&batch->tool);
     bool is_open = status && mu_cib_edit_open(&batch->tool, false, &edit) == MU_TOOL_OK;
     const struct mu_config *config = is_open ? config_read(&batch->tool, edit.doc) : NULL;
 
@@ -160,7 +159,6 @@ keys_send(struct batch *batch)
     if (is_open) {
         mu_cib_edit_close(&edit);
     }
-    json_decref(status);
 }
 
 /* Returns how many machines have stored their key. */

@@ -81,7 +81,7 @@ int
 mu_setup_remote_destroy(struct mu_tool *tool)
 {
     bool is_after_all = mu_arguments_has(tool, "--after-all");
-    json_t *status;
+    json_auto_t *status = NULL;
     const char *name;
     int code;
 
@@ -95,12 +95,10 @@ mu_setup_remote_destroy(struct mu_tool *tool)
     status = is_after_all ? NULL : mu_setup_machine_status(tool);
     name = mu_field_text(json_object_get(status, "cluster"), "local");
     if (name && !tool->is_forced) {
-        code = mu_tool_fail(tool,
+        return mu_tool_fail(tool,
                             "cannot destroy this node: the cluster is connected to it; run "
                             "\"muster cluster remove %s\" on a cluster node, or use --force",
                             name);
-        json_decref(status);
-        return code;
     }
     mu_output_format("On this remote node:\n  %s\n  stop and disable muster-remoted\n"
                      "  delete the key, and move the state to %s/retired\n",
@@ -109,7 +107,6 @@ mu_setup_remote_destroy(struct mu_tool *tool)
                                     : "no cluster is connected, so any resources that are running "
                                       "on this node will not be stopped",
                      mu_setup_state_directory(tool));
-    json_decref(status);
     if (tool->is_dry_run) {
         return MU_TOOL_OK;
     }

@@ -48,14 +48,12 @@ systemctl(const char *verb)
 static const char *
 online_name(struct mu_tool *tool)
 {
-    json_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_status(tool);
     const char *local = mu_field_text(json_object_get(status, "cluster"), "local");
-    const char *name = mu_field_is_true(mu_live_node(status, local), "online")
-                           ? mu_arena_strdup(&tool->arena, local)
-                           : NULL;
 
-    json_decref(status);
-    return name;
+    return mu_field_is_true(mu_live_node(status, local), "online")
+               ? mu_arena_strdup(&tool->arena, local)
+               : NULL;
 }
 
 /* An interrupt makes the current step fail, but is not that step's fault. */

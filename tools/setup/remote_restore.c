@@ -25,13 +25,12 @@ enum { ONLINE_MS = 100000, PAUSE_US = 500000 };
 static bool
 has_services(struct mu_tool *tool)
 {
-    json_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_status(tool);
     bool is_so = false;
 
     mu_field_foreach(one, status, "resources") {
         is_so |= !mu_field_text(one, "remote_node");
     }
-    json_decref(status);
     return is_so;
 }
 
@@ -82,8 +81,8 @@ mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml)
     const struct mu_span empty = {(const unsigned char *)mu_cib_edit_empty,
                                   strlen(mu_cib_edit_empty)};
     const struct mu_config *config;
-    struct mu_doc *backup = NULL;
-    struct mu_doc *stage = NULL;
+    MU_XML_AUTO struct mu_doc *backup = NULL;
+    MU_XML_AUTO struct mu_doc *stage = NULL;
     struct mu_text_buffer text;
     struct mu_errbuf err;
     size_t count = 0;
@@ -104,8 +103,6 @@ mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml)
         }
         mu_doc_write_file(stage, &text);
     }
-    mu_doc_free(backup);
-    mu_doc_free(stage);
     return count > 0 ? text.data : NULL;
 }
 

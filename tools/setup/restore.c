@@ -14,6 +14,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/config/xml.h"
 #include "tools/setup/archive.h"
 #include "tools/setup/backup.h"
 #include "tools/setup/machine.h"
@@ -40,14 +41,13 @@ cib_check(struct mu_tool *tool, const struct mu_setup_archive_file *cib,
           struct mu_errbuf *err)
 {
     const struct mu_config *config;
-    struct mu_doc *doc = NULL;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
     int error = mu_doc_parse(mu_tool_span(cib->data, cib->size), &doc, err);
 
     if (!error) {
         error =
             mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, err);
     }
-    mu_doc_free(doc);
     return error;
 }
 

@@ -216,7 +216,7 @@ report_print(struct web *web, const char *problem)
 {
     const struct mu_setup_web_options *options = &web->options;
     bool is_dry_run = web->tool->is_dry_run && json_array_size(web->steps) > 0;
-    json_t *report = json_pack(
+    json_auto_t *report = json_pack(
         "{s:b, s:b, s:b, s:s?, s:o, s:s?, s:s?, s:o, s:s?, s:o, s:o, s:O}", "enabled",
         web->is_enabled, "active", web->is_active, "responds", !problem && !is_dry_run, "problem",
         problem, "urls", urls_json(web), "certificate", options->certificate, "fingerprint",
@@ -225,7 +225,6 @@ report_print(struct web *web, const char *problem)
         members_json(web, "muster-view"), "steps", web->steps);
 
     if (mu_tool_answer(web->tool, json_incref(report))) {
-        json_decref(report);
         return;
     }
     for (size_t i = 0; is_dry_run && i < json_array_size(web->steps); i++) {
@@ -243,7 +242,6 @@ report_print(struct web *web, const char *problem)
     if (!problem && !is_dry_run) {
         console_print(web, report);
     }
-    json_decref(report);
 }
 
 /* Returns why the console is not available, or null. */

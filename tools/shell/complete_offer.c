@@ -64,7 +64,7 @@ mu_complete_offer_words(const struct mu_complete *complete, const char *words)
 static void
 offer_jobs(const struct mu_complete *complete)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
 
     if (complete->tool->file ||
         mu_client_ask(complete->tool,
@@ -78,7 +78,6 @@ offer_jobs(const struct mu_complete *complete)
                                        (long long)mu_field_number(job, "id")),
                           mu_field_text(job, "name"));
     }
-    json_decref(answer);
 }
 
 static void

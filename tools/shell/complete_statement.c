@@ -328,7 +328,7 @@ offer_primitive(const struct mu_complete *complete)
     const char *section = section_of(complete, 2, PRIMITIVE_SECTIONS);
     const struct mu_doc_element *root =
         complete->cib ? mu_doc_root(complete->cib) : NULL;
-    struct mu_doc *agent;
+    MU_XML_AUTO struct mu_doc *agent = NULL;
 
     if (complete->count == 1) {
         (void)mu_complete_offer_kind(complete, "AGENT");
@@ -346,7 +346,6 @@ offer_primitive(const struct mu_complete *complete)
     }
     agent = agent_read(complete, complete->words[1]);
     offer_section(complete, section ? section : "params", agent);
-    mu_doc_free(agent);
     offer_sections(complete, PRIMITIVE_SECTIONS);
 }
 

@@ -147,7 +147,7 @@ agent_ask(const struct mu_agent_rules *rules, const struct mu_agents_name *name)
     static const struct mu_verify_agent service = {0};
     struct mu_arena *arena = rules->arena;
     struct mu_verify_agent *agent;
-    struct mu_doc *doc = NULL;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
     size_t size = 0;
     char *xml = NULL;
 
@@ -165,7 +165,6 @@ agent_ask(const struct mu_agent_rules *rules, const struct mu_agents_name *name)
                     strcmp(name->class_name, "stonith") == 0, agent);
     actions_read(arena, mu_doc_root(doc), agent);
     agent->lack = mu_agent_rules_find_lack(rules, name->provider, name->type);
-    mu_doc_free(doc);
     return agent;
 }
 

@@ -17,7 +17,7 @@ enum { TIMEOUT_MS = 2000 };
 static json_t *
 ask(const char *name)
 {
-    json_t *request = json_pack("{s:s}", "request", name);
+    json_auto_t *request = json_pack("{s:s}", "request", name);
     struct mu_errbuf err = {0};
     struct mu_connection *ipc;
     json_t *answer = NULL;
@@ -30,7 +30,6 @@ ask(const char *name)
         }
         mu_connection_close(ipc);
     }
-    json_decref(request);
     return result;
 }
 
@@ -38,10 +37,9 @@ ask(const char *name)
 static struct mu_doc *
 cib_read(struct mu_tool *tool)
 {
-    json_t *result = tool->file ? NULL : ask("cib");
+    json_auto_t *result = tool->file ? NULL : ask("cib");
     const char *xml = mu_field_text(result, "xml");
     size_t size = xml ? strlen(xml) : 0;
-    struct mu_doc *doc = NULL;
     struct stat file;
     char *text;
 
@@ -50,9 +48,7 @@ cib_read(struct mu_tool *tool)
         !mu_tool_read_file(tool, tool->file, &text, &size)) {
         xml = text;
     }
-    doc = xml ? mu_xml_parse(mu_tool_span(xml, size)) : NULL;
-    json_decref(result);
-    return doc;
+    return xml ? mu_xml_parse(mu_tool_span(xml, size)) : NULL;
 }
 
 /* Returns the nodes of 'cib' (may be null) as the request "nodes" lists them.

@@ -98,7 +98,7 @@ mu_scrub_xml(struct mu_scrub *scrub, const char *file, struct mu_span xml,
              struct mu_text_buffer *text, struct mu_errbuf *err)
 {
     struct mu_text_buffer clean;
-    struct mu_doc *doc;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
     int error = mu_doc_parse(xml, &doc, err);
 
     if (error) {
@@ -110,7 +110,6 @@ mu_scrub_xml(struct mu_scrub *scrub, const char *file, struct mu_span xml,
     }
     mu_text_buffer_init(&clean, scrub->arena);
     mu_doc_write_file(doc, &clean);
-    mu_doc_free(doc);
     /* The same value may stand elsewhere, in a description or a command. */
     mu_scrub_text(scrub, file, clean.data, clean.length, text);
     return 0;

@@ -38,7 +38,7 @@ enum {
 static void
 error_export(const struct mu_tool *tool, const struct mu_diagnostic *error)
 {
-    json_t *record = mu_diagnostic_build(error, MU_DIAGNOSTIC_INPUT);
+    json_auto_t *record = mu_diagnostic_build(error, MU_DIAGNOSTIC_INPUT);
 
     if (record && tool->is_collected) {
         (void)fputc(MU_TOOL_RECORD_SEPARATOR, stderr);
@@ -49,7 +49,6 @@ error_export(const struct mu_tool *tool, const struct mu_diagnostic *error)
         (void)mu_tool_answer(tool, json_pack("{s:s, s:O*}", "error", error->message, "diagnostic",
                                              error->field ? record : NULL));
     }
-    json_decref(record);
 }
 
 MU_PRINTF(4, 0)

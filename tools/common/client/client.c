@@ -231,17 +231,15 @@ mu_client_try(const char *name)
 json_t *
 mu_client_try_request(json_t *request)
 {
-    json_t *answer = mu_client_exchange(request);
-    json_t *result = json_incref(json_object_get(answer, "result"));
+    json_auto_t *answer = mu_client_exchange(request);
 
-    json_decref(answer);
-    return result;
+    return json_incref(json_object_get(answer, "result"));
 }
 
 bool
 mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refusal)
 {
-    json_t *answer =
+    json_auto_t *answer =
         mu_client_exchange(json_pack("{s:s, s:o}", "request", "authorize", "change", change));
     const json_t *error = json_object_get(answer, "error");
     json_int_t code = mu_field_number(error, "code");
@@ -250,7 +248,6 @@ mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refus
     *ret_refusal = code == -EACCES || code == -EPERM
                        ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
                        : NULL;
-    json_decref(answer);
     return is_permitted;
 }
 
@@ -273,7 +270,7 @@ is_resource(const json_t *status, const char *id)
 static void
 warn_of_failures(struct mu_tool *tool)
 {
-    json_t *status = mu_client_try_status();
+    json_auto_t *status = mu_client_try_status();
     const json_t *first = NULL;
     size_t more = 0;
 
@@ -292,7 +289,6 @@ warn_of_failures(struct mu_tool *tool)
                                              more == 1 ? "" : "s")
                               : "");
     }
-    json_decref(status);
 }
 
 int

@@ -31,7 +31,7 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_
           json_t *machines, uint32_t *ret_members)
 {
     struct mu_client_answer answer = {0};
-    json_t *remotes = json_array();
+    json_auto_t *remotes = json_array();
     int code = mu_client_ask_on(
         tool, ipc, json_pack("{s:s}", "request", "nodes"), ANSWERS_MS, &answer);
 
@@ -50,7 +50,6 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_
         }
     }
     (void)json_array_extend(machines, remotes);
-    json_decref(remotes);
     json_decref(answer.result);
     return code;
 }

@@ -95,7 +95,7 @@ get_picture(struct mu_tool *tool, const struct mu_state **ret_state)
 static int
 get_cib(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot)
 {
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (code) {
@@ -107,7 +107,6 @@ get_cib(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot)
         code = read_cib(tool, "the configuration", edit.before,
                         edit.before_size, ret_snapshot);
     }
-    mu_cib_edit_close(&edit);
     return code;
 }
 

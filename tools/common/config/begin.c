@@ -55,7 +55,7 @@ begun_release(struct mu_doc *doc)
 void
 mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
 {
-    struct mu_doc *before;
+    MU_XML_AUTO struct mu_doc *before = NULL;
     bool is_new;
     bool was_begun;
 
@@ -69,7 +69,6 @@ mu_begin_complete(struct mu_cib_edit *edit, bool is_whole)
     is_new = !has_any(before, "resources") && !has_any(before, "constraints") &&
              !has_any(before, "rsc_defaults");
     was_begun = mu_doc_find(mu_doc_root(before), BEGUN_ID);
-    mu_doc_free(before);
     if (!is_new && !(is_whole && was_begun)) {
         return;
     }

@@ -131,7 +131,7 @@ static int
 open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
 {
     struct mu_errbuf err = {0};
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     const json_t *xml;
     int code = mu_client_ask(tool,
                              json_pack("{s:s, s:b}", "request", "cib", "status",
@@ -154,7 +154,6 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     edit->in_force = in_force_find(json_object_get(result, "configuration"),
                                    mu_cib_edit_before(edit));
     if (mu_doc_parse(mu_tool_span(edit->before, edit->before_size), &edit->doc, &err)) {
-        json_decref(result);
         return mu_tool_fail_errbuf(tool, "the configuration from musterd",
                                    &err);
     }
@@ -163,7 +162,6 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     if (tool->is_peer) {
         mu_cib_facts_add(edit, edit->cluster_name);
     }
-    json_decref(result);
     return MU_TOOL_OK;
 }
 
@@ -186,7 +184,7 @@ take_configuration(struct mu_cib_edit *edit, const char *text, size_t size)
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
     const struct mu_doc_element *new;
     struct mu_errbuf err = {0};
-    struct mu_doc *doc;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
 
     if (mu_doc_parse(mu_tool_span(text, size), &doc, &err)) {
         mu_cib_edit_close(edit);
@@ -196,7 +194,6 @@ take_configuration(struct mu_cib_edit *edit, const char *text, size_t size)
     if (old && new) {
         mu_xml_replace(edit->doc, old, new);
     }
-    mu_doc_free(doc);
     baseline_reset(edit);
     return MU_TOOL_OK;
 }
@@ -317,7 +314,7 @@ validate(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
 {
     const struct mu_config *former = NULL;
     const struct mu_config *config;
-    struct mu_doc *before = NULL;
+    MU_XML_AUTO struct mu_doc *before = NULL;
     struct mu_errbuf err = {0};
     struct mu_arena arena;
     int error;
@@ -328,7 +325,6 @@ validate(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
         mu_config_read_old(&arena, before, &former, NULL) == 0) {
         error = mu_config_read_change(&arena, doc, former, &config, &err);
     }
-    mu_doc_free(before);
     mu_arena_done(&arena);
     if (error && tool->is_json) {
         mu_validate_diagnose(tool, doc, &err);
@@ -349,7 +345,7 @@ mu_cib_edit_keep_nodes(struct mu_cib_edit *edit)
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
     const struct mu_doc_element *to = mu_doc_first_named(configuration, "nodes");
-    struct mu_doc *before;
+    MU_XML_AUTO struct mu_doc *before = NULL;
 
     if (!to || mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return;
@@ -361,7 +357,6 @@ mu_cib_edit_keep_nodes(struct mu_cib_edit *edit)
             mu_xml_copy_attributes(mu_doc_add(mu_doc_edit(edit->doc, to), "node"), from);
         }
     }
-    mu_doc_free(before);
 }
 
 struct mu_span

@@ -87,6 +87,9 @@ void mu_cib_edit_prune(struct mu_cib_edit *edit);
 /* Releases what open() got. */
 void mu_cib_edit_close(struct mu_cib_edit *edit);
 
+/* Declares an edit that is closed at the end of the block. Initialize it with {0}. */
+#define MU_CIB_EDIT_AUTO __attribute__((cleanup(mu_cib_edit_close)))
+
 /* Reads, calls 'change', validates and commits, or shows what would happen
  * with --dry-run. Returns an exit code. */
 MU_NODISCARD int mu_cib_edit_run(struct mu_tool *tool,

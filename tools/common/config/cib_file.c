@@ -273,12 +273,11 @@ static void
 listing_print(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_cib_access *access = mu_cib_file_access(tool, doc);
-    struct mu_doc *visible = access ? mu_cib_access_filter(access) : NULL;
+    MU_XML_AUTO struct mu_doc *visible = access ? mu_cib_access_filter(access) : NULL;
     char *line = mu_cib_file_xml(&tool->arena,
                                  mu_doc_root(visible ? visible : doc), true);
     unsigned number = 1;
 
-    mu_doc_free(visible);
     for (char *end; (end = strchr(line, '\n')); line = end + 1) {
         *end = '\0';
         (void)fprintf(stderr, "%4u ", number++);
@@ -327,7 +326,7 @@ file_write(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
     struct mu_errbuf err = {0};
-    struct mu_doc *readable;
+    MU_XML_AUTO struct mu_doc *readable = NULL;
     int error;
 
     if (mu_doc_parse(mu_tool_span(text, strlen(text)), &readable, &err)) {
@@ -336,7 +335,6 @@ file_write(struct mu_tool *tool, const struct mu_doc *doc)
                             "changed",
                             err.text);
     }
-    mu_doc_free(readable);
     error = mu_tool_write_over(tool->file, text, strlen(text));
     return error ? mu_tool_fail(tool,
                                 "cannot write \"%s\": %s; nothing was changed",

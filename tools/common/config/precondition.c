@@ -109,7 +109,7 @@ mu_precondition_time(struct mu_tool *tool, const json_t *revision)
 int
 mu_precondition_report(struct mu_tool *tool, const char *since)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     const char *current;
 
     if (mu_client_get(tool, "revisions", &answer) != MU_TOOL_OK) {
@@ -132,6 +132,5 @@ mu_precondition_report(struct mu_tool *tool, const char *since)
                                              mu_precondition_time(tool, one),
                                              mu_field_text(one, "message")));
     }
-    json_decref(answer);
     return MU_TOOL_MOVED;
 }

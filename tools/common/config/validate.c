@@ -189,7 +189,7 @@ mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
         .arena = &tool->arena, .zones = &mu_zone_database, .err = &err};
     const struct mu_config *former = NULL;
     const struct mu_config *config;
-    struct mu_doc *doc = NULL;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
 
     if (!mu_xml_search(mu_doc_root(after), NULL, "type", "schedule") ||
         mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
@@ -200,7 +200,6 @@ mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
         mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
         former = NULL;
     }
-    mu_doc_free(doc);
     return mu_schedule_config_check_change(&reader, config, former) < 0
                ? (struct mu_diagnostic){.field = err.field,
                                         .message = mu_arena_strdup(&tool->arena, err.text)}

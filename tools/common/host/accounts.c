@@ -155,7 +155,7 @@ mu_accounts_check(const struct mu_tool *tool, const struct mu_doc *cib, struct m
 void
 mu_accounts_warn_new(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
 {
-    struct mu_doc *stored = NULL;
+    MU_XML_AUTO struct mu_doc *stored = NULL;
     struct mu_report report;
     struct mu_index known;
     size_t old_count;
@@ -173,5 +173,4 @@ mu_accounts_warn_new(struct mu_tool *tool, struct mu_span before, const struct m
             mu_tool_warn(tool, "%s", report.items[i].message);
         }
     }
-    mu_doc_free(stored);
 }

@@ -179,7 +179,7 @@ add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
     static const char *const states[] = {"online",  "standby", "maintenance",
                                          "pending", "unclean", "offline"};
     unsigned counts[sizeof(states) / sizeof(states[0])] = {0};
-    json_t *hosts = json_object();
+    json_auto_t *hosts = json_object();
     bool has_any = false;
     const char *name;
     json_t *count;
@@ -213,7 +213,6 @@ add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
             "Whether the fencing of remote nodes is paused because many are unreachable",
             mu_field_is_true(json_object_get(status, "cluster"), "remote_fencing_paused"));
     }
-    json_decref(hosts);
 }
 
 void

@@ -40,7 +40,7 @@ mu_lease_preview_stop(struct mu_tool *tool)
     const json_t *cluster;
     struct mu_state *state;
     uint32_t coordinator;
-    json_t *status;
+    json_auto_t *status = NULL;
 
     if (!mu_snapshot_try(tool, STATE_WAIT_MS, &state, &coordinator) || !state->config ||
         mu_live_status(tool, &status) != MU_TOOL_OK) {
@@ -54,6 +54,5 @@ mu_lease_preview_stop(struct mu_tool *tool)
             text = mu_lease_change_describe_stop(leases, i, &tool->arena);
         }
     }
-    json_decref(status);
     return text;
 }

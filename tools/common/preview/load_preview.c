@@ -55,7 +55,7 @@ mu_load_preview_complete(const struct mu_snapshot *snapshot, const struct mu_doc
 {
     bool is_used[MU_LOAD_LEVELS_COUNT] = {false};
     struct mu_loads loads = {0};
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
 
     uses_find(cib, is_used);
     for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
@@ -67,7 +67,6 @@ mu_load_preview_complete(const struct mu_snapshot *snapshot, const struct mu_doc
             snapshot = attribute_add(snapshot, kind, &loads, arena);
         }
     }
-    json_decref(answer);
     return snapshot;
 }
 
@@ -75,18 +74,15 @@ mu_load_preview_complete(const struct mu_snapshot *snapshot, const struct mu_doc
 static bool
 input_complete(struct mu_balance_input *input, struct mu_arena *arena)
 {
-    json_t *load = mu_client_try("load");
-    json_t *status = load ? mu_client_try_status() : NULL;
-    json_t *revisions = status ? mu_client_try("revisions") : NULL;
+    json_auto_t *load = mu_client_try("load");
+    json_auto_t *status = load ? mu_client_try_status() : NULL;
+    json_auto_t *revisions = status ? mu_client_try("revisions") : NULL;
     const bool is_complete = revisions;
 
     input->loads = mu_show_loads_read(json_object_get(load, "nodes"), arena);
     input->facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
     input->procedure = mu_admission_describe_current(status, arena);
     input->history = mu_show_balance_history(revisions, arena);
-    json_decref(load);
-    json_decref(status);
-    json_decref(revisions);
     return is_complete;
 }
 

@@ -210,7 +210,7 @@ mu_no_primary_before_leaving(struct mu_tool *tool)
 {
     const struct mu_snapshot *now = NULL;
     struct mu_state *state;
-    json_t *nodes = NULL;
+    json_auto_t *nodes = NULL;
     const char *local;
     uint32_t coordinator;
     int code = MU_TOOL_OK;
@@ -229,6 +229,5 @@ mu_no_primary_before_leaving(struct mu_tool *tool)
                 judge(tool, now, mu_inject_node_standby(&tool->arena, now, i));
         }
     }
-    json_decref(nodes);
     return code;
 }

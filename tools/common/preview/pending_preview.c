@@ -173,7 +173,7 @@ static const char *
 unmanaged_text(struct mu_arena *arena, const struct mu_pending_preview *change,
                const struct mu_plan *old)
 {
-    json_t *names = json_array();
+    json_auto_t *names = json_array();
     const char *text = NULL;
     struct mu_index unmanaged;
     struct mu_index named;
@@ -202,7 +202,6 @@ unmanaged_text(struct mu_arena *arena, const struct mu_pending_preview *change,
                             list_text(arena, names), is_one ? "is" : "are",
                             is_one ? "it" : "them");
     }
-    json_decref(names);
     return text;
 }
 
@@ -210,16 +209,14 @@ static void
 mark_answer(struct mu_arena *arena, const struct mu_pending_preview *change,
             const struct mu_plan *old, json_t *answer)
 {
-    json_t *due = mu_preview_plan_json(arena, change->before, old);
-    json_t *waits = waits_json(arena, change, old);
+    json_auto_t *due = mu_preview_plan_json(arena, change->before, old);
+    json_auto_t *waits = waits_json(arena, change, old);
 
     mark_services(json_object_get(json_object_get(answer, "plan"), "services"),
                   json_object_get(due, "services"), waits, NULL);
     /* These times include the whole first plan, and so its fencing. */
     mark_services(json_object_get(answer, "services"), json_object_get(due, "services"), waits,
                   json_array_get(json_object_get(answer, "pending_fencing"), 0));
-    json_decref(waits);
-    json_decref(due);
 }
 
 void
@@ -229,7 +226,7 @@ mu_pending_preview_add(const struct mu_pending_preview *change, json_t *answer,
     struct mu_arena *arena = text->arena;
     const struct mu_plan *old = mu_annotate_plan(arena, change->before, MU_SCHED_AHEAD);
     const char *deferred = change->difference ? unmanaged_text(arena, change, old) : NULL;
-    json_t *nodes = json_array();
+    json_auto_t *nodes = json_array();
 
     for (uint32_t i = 0; i < change->plan->nodes_count; i++) {
         if (change->plan->nodes_before[i].is_unclean && is_fencing_due(change, old, i)) {
@@ -258,5 +255,4 @@ mu_pending_preview_add(const struct mu_pending_preview *change, json_t *answer,
     if (answer) {
         mark_answer(arena, change, old, answer);
     }
-    json_decref(nodes);
 }

@@ -241,8 +241,8 @@ static int
 print_changed(struct mu_tool *tool, struct mu_span before, struct mu_span after,
               struct change *ret_change)
 {
-    struct mu_doc *old = NULL;
-    struct mu_doc *new = NULL;
+    MU_XML_AUTO struct mu_doc *old = NULL;
+    MU_XML_AUTO struct mu_doc *new = NULL;
     int code = read_configuration(tool, before, &old);
 
     if (!code) {
@@ -263,8 +263,6 @@ print_changed(struct mu_tool *tool, struct mu_span before, struct mu_span after,
     if (!code) {
         compare(tool, ret_change);
     }
-    mu_doc_free(old);
-    mu_doc_free(new);
     return code;
 }
 

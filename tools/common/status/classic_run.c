@@ -15,6 +15,7 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_file.h"
 #include "tools/common/config/read_cib.h"
+#include "tools/common/config/xml.h"
 
 static int make(struct mu_tool *tool, const char *thing, struct mu_span xml,
                 struct mu_classic_origin *origin, struct mu_classic *classic);
@@ -184,7 +185,7 @@ mu_classic_run_make(struct mu_arena *arena, struct mu_classic_origin *origin,
                     struct mu_classic *classic, struct mu_errbuf *err)
 {
     struct mu_snapshot *snapshot = NULL;
-    struct mu_doc *doc = NULL;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
     struct mu_status *status;
     int error = mu_read_cib(arena, origin->xml, origin->now_ms, MU_CONFIG_LENIENT,
                             &snapshot, err);
@@ -200,7 +201,6 @@ mu_classic_run_make(struct mu_arena *arena, struct mu_classic_origin *origin,
         origin_read(arena, mu_doc_root(doc), origin);
         mu_classic_make(classic, arena, snapshot, doc, origin);
     }
-    mu_doc_free(doc);
     return error;
 }
 

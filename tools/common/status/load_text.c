@@ -22,7 +22,7 @@ struct share {
 void
 mu_load_text_attach(json_t *status, const json_t *answer)
 {
-    json_t *by_name = json_object();
+    json_auto_t *by_name = json_object();
     json_t *node;
     size_t i;
 
@@ -36,7 +36,6 @@ mu_load_text_attach(json_t *status, const json_t *answer)
 
         (void)json_object_set_new(node, "load", load ? json_incref(load) : json_null());
     }
-    json_decref(by_name);
 }
 
 static const char *

@@ -497,7 +497,7 @@ static void
 read_items(struct page *page)
 {
     const json_t *resources = json_object_get(page->status, "resources");
-    json_t *index = json_object();
+    json_auto_t *index = json_object();
     const json_t *one;
     size_t i;
 
@@ -523,7 +523,6 @@ read_items(struct page *page)
                     &page->items.items[json_integer_value(place)].children) =
             (uint32_t)i;
     }
-    json_decref(index);
 }
 
 static void
@@ -920,7 +919,7 @@ mu_muster_status_render(const json_t *status,
                         const struct mu_muster_status_view *view,
                         struct mu_text_buffer *text)
 {
-    json_t *folded = view->is_full ? NULL : mu_status_fold(status, text->arena);
+    json_auto_t *folded = view->is_full ? NULL : mu_status_fold(status, text->arena);
     struct page page = {
         .whole = status, .status = folded ? folded : status, .view = view, .text = text};
 
@@ -945,7 +944,6 @@ mu_muster_status_render(const json_t *status,
         mu_text_buffer_add(text, "Similar entries are summarized; to list all, run: muster status "
                                  "--full\n");
     }
-    json_decref(folded);
 }
 
 const char *

@@ -64,7 +64,7 @@ write_tolerance(struct mu_tool *tool, const json_t *status)
 int
 mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     json_t *cluster;
     const json_t *changed;
     unsigned remote_count = 0;
@@ -77,7 +77,6 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
     }
     cluster = json_object_get(status, "cluster");
     if (mu_tool_answer(tool, json_incref(cluster))) {
-        json_decref(status);
         return MU_TOOL_OK;
     }
     changed = json_object_get(cluster, "changed");
@@ -111,7 +110,6 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
                          mu_field_is_true(cluster, "remote_fencing_paused") ? "; fencing is paused"
                                                                             : "");
     }
-    json_decref(status);
     return MU_TOOL_OK;
 }
 
@@ -166,7 +164,7 @@ ticket_print(struct mu_tool *tool, const struct mu_doc_element *element)
 static int
 show_tickets(struct mu_tool *tool, const char *ticket)
 {
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     const struct mu_doc_element *one;
     int code = mu_cib_edit_open(tool, true, &edit);
 
@@ -177,11 +175,9 @@ show_tickets(struct mu_tool *tool, const char *ticket)
     for (; one; one = mu_doc_walk(one, mu_doc_root(edit.doc))) {
         if (mu_doc_is(one, "ticket_state") && mu_xml_has(one, "id", ticket)) {
             ticket_print(tool, one);
-            mu_cib_edit_close(&edit);
             return MU_TOOL_OK;
         }
     }
-    mu_cib_edit_close(&edit);
     mu_snapshot_warn_hidden(tool);
     if (tool->is_status_hidden) {
         return mu_tool_fail(tool,
@@ -198,7 +194,7 @@ show_tickets(struct mu_tool *tool, const char *ticket)
 static int
 warn_of_booth(struct mu_tool *tool, const char *ticket)
 {
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (code) {
@@ -213,7 +209,6 @@ warn_of_booth(struct mu_tool *tool, const char *ticket)
                          ticket);
         }
     }
-    mu_cib_edit_close(&edit);
     return MU_TOOL_OK;
 }
 

@@ -47,7 +47,7 @@ int
 mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_acl_lines lines;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     bool is_told;
     int code;
 
@@ -67,6 +67,5 @@ mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
                        "members of muster-view can read everything except "
                        "secrets");
     }
-    mu_cib_edit_close(&edit);
     return MU_TOOL_OK;
 }

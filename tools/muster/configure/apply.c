@@ -98,8 +98,7 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
 static json_t *
 journal(struct mu_tool *tool)
 {
-    json_t *answer = NULL;
-    json_t *notes;
+    json_auto_t *answer = NULL;
 
     if (mu_client_ask(tool,
                       json_pack("{s:s, s:i}", "request", "history", "limit",
@@ -107,9 +106,7 @@ journal(struct mu_tool *tool)
                       &answer) != MU_TOOL_OK) {
         return NULL;
     }
-    notes = json_incref(json_object_get(answer, "notes"));
-    json_decref(answer);
-    return notes;
+    return json_incref(json_object_get(answer, "notes"));
 }
 
 static json_int_t
@@ -127,7 +124,7 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
            struct report *report)
 {
     struct mu_tool *tool = apply->tool;
-    json_t *notes;
+    json_auto_t *notes = NULL;
     int code;
 
     code = mu_muster_input_put(edit, &apply->input);
@@ -139,7 +136,6 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
     }
     notes = journal(tool);
     report->last_note = journal_last(notes);
-    json_decref(notes);
     edit->is_silent = true;
     code = mu_cib_edit_commit(edit);
     report->revision = edit->revision;
@@ -298,7 +294,7 @@ static int
 follow(struct apply *apply, struct report *report)
 {
     struct mu_tool *tool = apply->tool;
-    json_t *notes;
+    json_auto_t *notes = NULL;
     int code = mu_client_wait_idle(tool, &report->has_settled);
 
     if (code) {
@@ -314,7 +310,6 @@ follow(struct apply *apply, struct report *report)
             note_take(apply, report, note);
         }
     }
-    json_decref(notes);
     return tell(apply, report);
 }
 

@@ -176,7 +176,7 @@ mu_muster_cib_commit(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_cib_diff(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     struct mu_draft draft;
     const char *name;
     int code = name_of(tool, argc, argv, &name);
@@ -192,10 +192,8 @@ mu_muster_cib_diff(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    code = mu_json_result_diff(tool, mu_tool_span(edit.before, edit.before_size),
+    return mu_json_result_diff(tool, mu_tool_span(edit.before, edit.before_size),
                                mu_tool_span(draft.now, draft.now_size));
-    mu_cib_edit_close(&edit);
-    return code;
 }
 
 int

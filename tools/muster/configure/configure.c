@@ -193,7 +193,7 @@ mu_muster_configure_show(struct mu_tool *tool, int argc, char **argv)
     bool is_xml =
         has_word || (tool->output && strcmp(tool->output, "xml") == 0);
     struct mu_text_buffer text;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, false, &edit);
 
     if (code) {
@@ -217,7 +217,6 @@ mu_muster_configure_show(struct mu_tool *tool, int argc, char **argv)
                             text.data ? text.data : "", "revision", edit.base))) {
         mu_output_xml(text.data); /* The language takes it as well. */
     }
-    mu_cib_edit_close(&edit);
     return code;
 }
 
@@ -268,7 +267,7 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
 {
     bool is_xml = argc > 0 && strcmp(argv[0], "xml") == 0;
     struct mu_text_buffer text;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code;
 
     argc -= is_xml ? 1 : 0;
@@ -291,7 +290,6 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
                 .count = (size_t)(argc - 1)},
             &text);
     }
-    mu_cib_edit_close(&edit);
     if (code) {
         return code;
     }
@@ -431,7 +429,7 @@ mu_muster_configure_verify(struct mu_tool *tool, int argc, char **argv)
 static void
 warn_of_loss(const struct mu_cib_edit *edit, const char *thing)
 {
-    struct mu_doc *before;
+    MU_XML_AUTO struct mu_doc *before = NULL;
 
     if (mu_xml_search(mu_doc_root(edit->doc), "primitive", NULL, NULL) ||
         mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
@@ -441,7 +439,6 @@ warn_of_loss(const struct mu_cib_edit *edit, const char *thing)
         mu_tool_warn(edit->tool, "%s: this removes all existing resources",
                      thing);
     }
-    mu_doc_free(before);
 }
 
 int
@@ -500,11 +497,10 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
 void
 mu_muster_configure_warn_of(const struct mu_cib_edit *edit, const char *name)
 {
-    struct mu_doc *before = mu_xml_parse(mu_cib_edit_before(edit));
+    MU_XML_AUTO struct mu_doc *before = mu_xml_parse(mu_cib_edit_before(edit));
 
     mu_validate_warn_new(edit->tool, name, before, edit->doc);
     mu_accounts_warn_new(edit->tool, mu_cib_edit_before(edit), edit->doc);
-    mu_doc_free(before);
 }
 
 void

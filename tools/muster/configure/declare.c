@@ -5,6 +5,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/client/client.h"
+#include "tools/common/config/xml.h"
 
 enum { KEPT_LINES_MAX = 12 };
 
@@ -21,7 +22,7 @@ static int
 writers_fetch(const struct mu_cib_edit *edit, struct mu_writers *ret_writers)
 {
     struct mu_tool *tool = edit->tool;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int code = MU_TOOL_OK;
 
     if (edit->has_writers) {
@@ -30,7 +31,6 @@ writers_fetch(const struct mu_cib_edit *edit, struct mu_writers *ret_writers)
         result = mu_client_try("writers");
     }
     *ret_writers = mu_show_writers_read(result, &tool->arena);
-    json_decref(result);
     return code;
 }
 
@@ -181,18 +181,15 @@ int
 mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve preserve)
 {
     struct mu_errbuf err = {0};
-    struct mu_doc *current = NULL;
-    int code;
+    MU_XML_AUTO struct mu_doc *current = NULL;
 
     if (is_limited(edit->tool) && mu_doc_parse(mu_cib_edit_before(edit), &current, &err)) {
         return mu_tool_fail_errbuf(edit->tool, "the current configuration", &err);
     }
     preserve.proposed = edit->doc;
     preserve.current = current;
-    code = preserve_run(edit, &preserve,
+    return preserve_run(edit, &preserve,
                         edit->tool->is_forced && mu_cib_edit_restore_mode() != MU_CIB_EDIT_RESTORE);
-    mu_doc_free(current);
-    return code;
 }
 
 int
@@ -221,7 +218,7 @@ mu_declare_check_removal(struct mu_cib_edit *edit)
     struct mu_tool *tool = edit->tool;
     struct mu_preserve preserve = {.scope = MU_PRESERVE_NAMED};
     mu_preserve_findings findings = {0};
-    struct mu_doc *current;
+    MU_XML_AUTO struct mu_doc *current = NULL;
     const char *refusal;
     int code;
 
@@ -235,7 +232,6 @@ mu_declare_check_removal(struct mu_cib_edit *edit)
         findings = mu_preserve_run(&tool->arena, &preserve);
         mu_doc_free(preserve.proposed);
     }
-    mu_doc_free(current);
     if (tool->draft || tool->shadow) {
         edit->is_whole |= findings.count > 0; /* The resource can be back before the commit. */
         return code;

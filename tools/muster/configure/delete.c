@@ -48,7 +48,7 @@ find_running(struct mu_tool *tool, int argc, char **argv,
              struct running *running)
 {
     int last = strcmp(argv[0], "rename") == 0 && argc > 2 ? 2 : argc;
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     int code = mu_live_status(tool, &status);
 
     for (int i = 1; i < last && !code; i++) {
@@ -56,7 +56,6 @@ find_running(struct mu_tool *tool, int argc, char **argv,
             running->ids[running->count++] = argv[i];
         }
     }
-    json_decref(status);
     return code;
 }
 
@@ -147,7 +146,7 @@ is_enough(const json_t *status, void *context)
 static int
 stop(struct mu_tool *tool, struct running *running)
 {
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     bool is_done = false;
     int code = quietly(tool, running);
 
@@ -167,7 +166,6 @@ stop(struct mu_tool *tool, struct running *running)
                 running->ids[i], reason ? ": " : "", reason ? reason : "");
         }
     }
-    json_decref(status);
     return code;
 }
 
@@ -235,7 +233,7 @@ name_lost(struct mu_cib_edit *edit, const struct mu_doc *before)
     const struct mu_doc_element *one = mu_doc_root(before);
     struct mu_text_buffer names;
     struct mu_index kept;
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     unsigned count = 0;
 
     mu_text_buffer_init(&names, &tool->arena);
@@ -260,7 +258,6 @@ name_lost(struct mu_cib_edit *edit, const struct mu_doc *before)
             mu_text_buffer_add(&names, "%s%s", count > 1 ? ", " : "", id);
         }
     }
-    json_decref(status);
     if (count > NAMES_COUNT_MAX) {
         mu_text_buffer_add(&names, " and %u more", count - NAMES_COUNT_MAX);
     }
@@ -272,7 +269,7 @@ mu_muster_delete_guard(struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
     const char *names;
-    struct mu_doc *before;
+    MU_XML_AUTO struct mu_doc *before = NULL;
 
     if (tool->file || tool->draft || tool->is_forced ||
         (tool->is_dry_run && !mu_arguments_has(tool, "--dry-run")) ||
@@ -280,7 +277,6 @@ mu_muster_delete_guard(struct mu_cib_edit *edit)
         return MU_TOOL_OK;
     }
     names = name_lost(edit, before);
-    mu_doc_free(before);
     if (names && !service_next(edit->doc, mu_doc_root(edit->doc))) {
         return mu_diagnostic_refuse(
             tool,

@@ -87,7 +87,7 @@ row_print(const json_t *row)
 int
 mu_muster_describe(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *rows = json_array();
+    json_auto_t *rows = json_array();
     int code = MU_TOOL_OK;
 
     for (size_t scope = 0; scope < sizeof(scopes) / sizeof(scopes[0]); scope++) {
@@ -106,6 +106,5 @@ mu_muster_describe(struct mu_tool *tool, int argc, char **argv)
             row_print(json_array_get(rows, i));
         }
     }
-    json_decref(rows);
     return code;
 }

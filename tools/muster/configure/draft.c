@@ -88,8 +88,8 @@ change(struct mu_cib_edit *edit, void *context)
     struct mu_merge work = {.current = edit->doc,
                             .is_forced = merge->is_forced};
     struct mu_report report;
-    struct mu_doc *before = NULL;
-    struct mu_doc *after = NULL;
+    MU_XML_AUTO struct mu_doc *before = NULL;
+    MU_XML_AUTO struct mu_doc *after = NULL;
     int code = MU_TOOL_OK;
 
     mu_report_init(&report, &tool->arena);
@@ -119,8 +119,6 @@ change(struct mu_cib_edit *edit, void *context)
             mu_validate_warn_roles(tool, before, after);
         }
     }
-    mu_doc_free(before);
-    mu_doc_free(after);
     return code;
 }
 
@@ -188,8 +186,8 @@ static const char **
 changed_names(struct mu_tool *tool, const struct mu_draft *draft)
 {
     MU_VEC(const char *) names = {0};
-    struct mu_doc *before = NULL;
-    struct mu_doc *now = NULL;
+    MU_XML_AUTO struct mu_doc *before = NULL;
+    MU_XML_AUTO struct mu_doc *now = NULL;
     const struct mu_doc_element *section = NULL;
 
     if (mu_doc_parse(mu_tool_span(draft->before, draft->before_size), &before, NULL) == 0 &&
@@ -211,8 +209,6 @@ changed_names(struct mu_tool *tool, const struct mu_draft *draft)
             }
         }
     }
-    mu_doc_free(before);
-    mu_doc_free(now);
     *mu_vec_add(&tool->arena, &names) = NULL;
     return names.items;
 }

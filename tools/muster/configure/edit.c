@@ -52,7 +52,7 @@ static int
 write_objects(struct mu_tool *tool, struct editing *editing, char *path)
 {
     struct mu_text_buffer text;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, false, &edit);
     int error;
     int fd;
@@ -68,7 +68,6 @@ write_objects(struct mu_tool *tool, struct editing *editing, char *path)
                                    .count = editing->count},
         &text);
     editing->base = mu_cib_edit_before(&edit);
-    mu_cib_edit_close(&edit);
     if (code) {
         return code;
     }

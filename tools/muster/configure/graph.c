@@ -149,7 +149,7 @@ int
 mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_text_buffer text;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code;
 
     if (argc > 0 && strcmp(argv[0], "dot") != 0) {
@@ -170,7 +170,6 @@ mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
     }
     mu_text_buffer_init(&text, &tool->arena);
     write_graph(edit.doc, &text);
-    mu_cib_edit_close(&edit);
     if (argc < 2 || strcmp(argv[1], "-") == 0) {
         return mu_json_result_text(tool, "dot", text.data);
     }

@@ -98,7 +98,7 @@ mu_muster_objects_validate_all(struct mu_tool *tool, int argc, char **argv)
 {
     const struct mu_doc_element *primitive;
     const struct mu_doc_element *source;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     char **words;
     int count = 0;
     int code;
@@ -134,7 +134,6 @@ mu_muster_objects_validate_all(struct mu_tool *tool, int argc, char **argv)
             }
         }
     }
-    mu_cib_edit_close(&edit);
     return code ? code : mu_muster_ra_validate(tool, count, words);
 }
 
@@ -236,7 +235,7 @@ mu_muster_objects_get_property(struct mu_tool *tool, int argc, char **argv)
 {
     const struct mu_option *option = NULL;
     bool is_set_only = mu_arguments_has(tool, "-t");
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     json_t *values;
     int code = mu_cib_edit_open(tool, false, &edit);
 
@@ -263,7 +262,6 @@ mu_muster_objects_get_property(struct mu_tool *tool, int argc, char **argv)
         }
     }
     (void)mu_tool_answer(tool, json_pack("{s:o}", "properties", values));
-    mu_cib_edit_close(&edit);
     return code;
 }
 

@@ -73,7 +73,7 @@ write_plan(struct mu_tool *tool, const json_t *plan)
 static int
 show_plan(struct mu_tool *tool)
 {
-    json_t *plan = NULL;
+    json_auto_t *plan = NULL;
     int code = mu_client_get(tool, "plan", &plan);
 
     if (code) {
@@ -82,7 +82,6 @@ show_plan(struct mu_tool *tool)
     if (!mu_tool_answer(tool, json_incref(plan))) {
         write_plan(tool, plan);
     }
-    json_decref(plan);
     return MU_TOOL_OK;
 }
 
@@ -122,8 +121,8 @@ ask_past(struct mu_tool *tool, const char *name)
 static int
 simulate_live(struct mu_tool *tool, struct mu_span cib, int argc, char **argv)
 {
-    json_t *status = tool->past ? ask_past(tool, "status") : mu_client_try_status();
-    json_t *jobs = tool->past ? ask_past(tool, "jobs") : NULL;
+    json_auto_t *status = tool->past ? ask_past(tool, "status") : mu_client_try_status();
+    json_auto_t *jobs = tool->past ? ask_past(tool, "jobs") : NULL;
     struct mu_simulation simulation = {
         .tool = tool,
         .jobs = tool->past ? json_incref(json_object_get(jobs, "jobs")) : mu_job_look_running(tool),
@@ -138,9 +137,7 @@ simulate_live(struct mu_tool *tool, struct mu_span cib, int argc, char **argv)
                      "\"%s\"; run \"muster audit\"",
                      simulation.facts.obstacles[0].resource, simulation.facts.obstacles[0].node);
     }
-    json_decref(jobs);
     json_decref(simulation.jobs);
-    json_decref(status);
     return code;
 }
 

@@ -79,7 +79,7 @@ write_table(struct mu_tool *tool, const json_t *revisions)
 int
 mu_muster_revisions_run(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code;
 
     code = mu_client_get(tool, "revisions", &answer);
@@ -89,7 +89,6 @@ mu_muster_revisions_run(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_incref(answer))) {
         write_table(tool, json_object_get(answer, "revisions"));
     }
-    json_decref(answer);
     return MU_TOOL_OK;
 }
 
@@ -188,21 +187,19 @@ restore(struct mu_cib_edit *edit, const struct told *told)
         mu_doc_first_named(mu_doc_root(edit->doc), "configuration");
     const struct mu_doc_element *from;
     struct mu_errbuf err = {0};
-    struct mu_doc *doc;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
 
     if (mu_doc_parse(told->xml, &doc, &err) < 0) {
         return mu_tool_fail_errbuf(edit->tool, told->name, &err);
     }
     from = mu_doc_first_named(mu_doc_root(doc), "configuration");
     if (!from || !old) {
-        mu_doc_free(doc);
         return mu_tool_fail(edit->tool,
                             "revision %s contains no "
                             "configuration; choose another revision",
                             told->name);
     }
     mu_xml_replace(edit->doc, old, from);
-    mu_doc_free(doc);
     mu_cib_edit_keep_nodes(edit);
     return MU_TOOL_OK;
 }
@@ -210,7 +207,7 @@ restore(struct mu_cib_edit *edit, const struct told *told)
 static int
 undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_undone)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     size_t overrides = 0;
     size_t count = 0;
     int code = mu_client_get(tool, "revisions", &answer);
@@ -229,7 +226,6 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
             }
         }
     }
-    json_decref(answer);
     ret_undone->scope = is_from_conflict(target->json)
                             ? MU_PRESERVE_TARGET_ROLES
                             : mu_preserve_rollback_scope(count - overrides, overrides);
@@ -241,7 +237,7 @@ static int
 restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
 {
     struct mu_errbuf err = {0};
-    struct mu_doc *base = NULL;
+    MU_XML_AUTO struct mu_doc *base = NULL;
     struct told newest = {0};
     int code = undone->newest ? fetch(edit->tool, undone->newest, &newest) : MU_TOOL_OK;
 
@@ -255,7 +251,6 @@ restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
         code = mu_declare_limit(edit, (struct mu_preserve){.base = base, .scope = undone->scope});
     }
     edit->source = MU_SOURCE_ROLLBACK;
-    mu_doc_free(base);
     json_decref(newest.json);
     return code;
 }

@@ -152,7 +152,7 @@ mu_xml_merge(struct mu_cib_edit *edit, const char *thing, const char *text,
     const struct mu_doc_element *source;
     struct mu_doc_element *target;
     struct mu_errbuf err = {0};
-    struct mu_doc *given;
+    MU_XML_AUTO struct mu_doc *given = NULL;
     int code = MU_TOOL_OK;
 
     if (mu_doc_parse(mu_tool_span(text, size), &given, &err)) {
@@ -194,6 +194,5 @@ mu_xml_merge(struct mu_cib_edit *edit, const char *thing, const char *text,
             thing, mu_doc_line(mu_doc_root(given)),
             mu_doc_name(mu_doc_root(given)));
     }
-    mu_doc_free(given);
     return code;
 }

@@ -167,14 +167,13 @@ print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
 static int
 devices_check(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *nodes = NULL;
+    json_auto_t *nodes = NULL;
     int code = devices_ask(tool, &nodes);
 
     if (!code && argc > 0) {
         code = nodes_pick(tool, argc, argv, &nodes);
     }
     if (code) {
-        json_decref(nodes);
         return code;
     }
     mu_field_foreach_in(node, nodes) {
@@ -183,7 +182,6 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
         print_nodes(tool, nodes, argc == 0 && json_array_size(nodes) > NODES_LISTED_MAX);
     }
-    json_decref(nodes);
     return code;
 }
 
@@ -244,8 +242,8 @@ print_fencing(const json_t *row)
 int
 mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *status = NULL;
-    json_t *rows;
+    json_auto_t *status = NULL;
+    json_auto_t *rows = NULL;
     json_t *row;
     size_t i;
     int code = tool->file ? mu_error_needs_cluster(tool)
@@ -255,7 +253,6 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
         code = mu_error_no_node(tool, argv[0]);
     }
     if (code) {
-        json_decref(status);
         return code;
     }
     rows = json_array();
@@ -274,7 +271,5 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
             mu_output_line("No fencing operations are recorded.");
         }
     }
-    json_decref(rows);
-    json_decref(status);
     return MU_TOOL_OK;
 }

@@ -51,7 +51,7 @@ int
 mu_muster_fence_devices(struct mu_tool *tool, int argc, char **argv)
 {
     const struct mu_snapshot *snapshot;
-    json_t *devices;
+    json_auto_t *devices = NULL;
     int code = mu_snapshot_get(tool, &snapshot);
 
     if (code) {
@@ -73,6 +73,5 @@ mu_muster_fence_devices(struct mu_tool *tool, int argc, char **argv)
             mu_output_line("No fence device is configured.");
         }
     }
-    json_decref(devices);
     return MU_TOOL_OK;
 }

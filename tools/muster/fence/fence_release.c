@@ -73,8 +73,8 @@ release(struct mu_tool *tool, json_t *nodes)
 int
 mu_muster_fence_release(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *status = NULL;
-    json_t *nodes;
+    json_auto_t *status = NULL;
+    json_auto_t *nodes = NULL;
     int code = tool->file ? mu_error_needs_cluster(tool) : mu_live_status(tool, &status);
 
     if (code) {
@@ -86,7 +86,5 @@ mu_muster_fence_release(struct mu_tool *tool, int argc, char **argv)
     } else if (!mu_tool_answer(tool, json_pack("{s:O}", "released", nodes)) && !tool->is_quiet) {
         mu_output_line("fencing is not paused; nothing to change");
     }
-    json_decref(nodes);
-    json_decref(status);
     return code;
 }

@@ -73,7 +73,7 @@ resources_check(struct mu_tool *tool, const struct test *test, const json_t *sta
 static int
 jobs_check(struct mu_tool *tool, const struct test *test)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = mu_client_get(tool, "jobs", &answer);
 
     mu_field_foreach(job, answer, "jobs") {
@@ -82,7 +82,6 @@ jobs_check(struct mu_tool *tool, const struct test *test)
                           (long long)mu_field_number(job, "id"));
         }
     }
-    json_decref(answer);
     return code;
 }
 
@@ -163,13 +162,11 @@ static int
 cluster_check(struct mu_tool *tool, struct test *test)
 {
     const struct mu_snapshot *snapshot = NULL;
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     int code = mu_live_status(tool, &status);
 
     code = code ? code : mu_snapshot_get(tool, &snapshot);
-    code = code ? code : node_check(tool, test, status, snapshot);
-    json_decref(status);
-    return code;
+    return code ? code : node_check(tool, test, status, snapshot);
 }
 
 /* 'verb' is "try", which only checks the user's rights, or "start". A node that resets early
@@ -224,11 +221,10 @@ static int
 result_wait(struct mu_tool *tool, struct test *test)
 {
     int64_t wait_ms = mu_tool_timeout_ms(tool, RETURN_MS);
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     bool is_done = false;
     int code = mu_live_wait(tool, wait_ms, is_finished, test, &status, &is_done);
 
-    json_decref(status);
     if (code || is_done) {
         return code;
     }

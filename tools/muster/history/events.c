@@ -170,7 +170,7 @@ write_summary(const struct mu_tool *tool, const json_t *history)
 static int
 show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
 {
-    json_t *history = NULL;
+    json_auto_t *history = NULL;
     const bool has_filters = json_object_size(request) > 0;
     const bool is_complete = has_chains || has_filters || tool->is_full;
     int code;
@@ -202,7 +202,6 @@ show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
             write_summary(tool, history);
         }
     }
-    json_decref(history);
     return MU_TOOL_OK;
 }
 
@@ -353,7 +352,7 @@ int
 mu_muster_events_timeline(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *request = json_pack("{s:s}", "request", "timeline");
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     json_t *list;
     int code;
 
@@ -384,6 +383,5 @@ mu_muster_events_timeline(struct mu_tool *tool, int argc, char **argv)
     } else {
         write_timelines(tool, list);
     }
-    json_decref(answer);
     return MU_TOOL_OK;
 }

@@ -128,7 +128,7 @@ ask(struct mu_report_archive *report, json_t *request)
 static void
 add_cib(struct mu_report_archive *report)
 {
-    json_t *answer = ask(report, json_pack("{s:s}", "request", "cib"));
+    json_auto_t *answer = ask(report, json_pack("{s:s}", "request", "cib"));
     const json_t *xml = json_object_get(answer, "xml");
     struct mu_text_buffer text;
     struct mu_errbuf err = {0};
@@ -142,7 +142,6 @@ add_cib(struct mu_report_archive *report)
     } else if (text.data) {
         mu_report_write_file(report, "cib.xml", text.data, text.length);
     }
-    json_decref(answer);
 }
 
 static void
@@ -151,7 +150,7 @@ agent_read(struct mu_report_archive *report, struct mu_report_agent *agent,
 {
     struct mu_arena *arena = &report->tool->arena;
     struct mu_errbuf err = {0};
-    struct mu_doc *doc = NULL;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
     const char *version;
     char *xml;
     size_t size;
@@ -171,7 +170,6 @@ agent_read(struct mu_report_archive *report, struct mu_report_agent *agent,
             *mu_vec_add(arena, &agent->hidden) = mu_arena_strdup(arena, its);
         }
     }
-    mu_doc_free(doc);
 }
 
 static struct mu_report_agent *
@@ -211,7 +209,7 @@ add_status(struct mu_report_archive *report)
 {
     const struct mu_muster_status_view view = {
         .width = 120, .is_ascii = true, .is_full = true};
-    json_t *status = ask(report, json_pack("{s:s}", "request", "status"));
+    json_auto_t *status = ask(report, json_pack("{s:s}", "request", "status"));
     struct mu_text_buffer text;
 
     mu_field_foreach(one, status, "resources") {
@@ -228,25 +226,23 @@ add_status(struct mu_report_archive *report)
         mu_report_add_text(report, "status.txt", text.data, text.length);
     }
     add_json(report, "status.json", status);
-    json_decref(status);
 }
 
 static void
 add_answer(struct mu_report_archive *report, const char *file, json_t *request)
 {
-    json_t *answer = ask(report, request);
+    json_auto_t *answer = ask(report, request);
 
     add_json(report, file, answer);
-    json_decref(answer);
 }
 
 /* What has happened, and each failover with its steps. */
 static void
 add_timelines(struct mu_report_archive *report)
 {
-    json_t *history = ask(report, json_pack("{s:s, s:i}", "request", "history",
-                                            "limit", NOTES_MAX));
-    json_t *timelines = json_array();
+    json_auto_t *history =
+        ask(report, json_pack("{s:s, s:i}", "request", "history", "limit", NOTES_MAX));
+    json_auto_t *timelines = json_array();
 
     mu_field_foreach(one, history, "failovers") {
         const char *id = mu_field_text(one, "id");
@@ -260,8 +256,6 @@ add_timelines(struct mu_report_archive *report)
     }
     add_json(report, "history.json", history);
     add_json(report, "timelines.json", timelines);
-    json_decref(timelines);
-    json_decref(history);
 }
 
 /* What every machine tells of itself. */

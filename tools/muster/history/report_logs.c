@@ -321,7 +321,7 @@ peers_collect(struct mu_report_archive *report, const char *local)
 void
 mu_report_add_logs(struct mu_report_archive *report)
 {
-    json_t *nodes = report->ipc ? mu_client_try("nodes") : NULL;
+    json_auto_t *nodes = report->ipc ? mu_client_try("nodes") : NULL;
     const char *local = mu_field_text(nodes, "local");
     bool wants_peers = !mu_arguments_has(report->tool, "--local");
 
@@ -332,13 +332,12 @@ mu_report_add_logs(struct mu_report_archive *report)
         missing_add(report, NULL, "cannot query the cluster from this node",
                     "run \"muster report\" as root on a cluster node that is online");
     }
-    json_decref(nodes);
 }
 
 int
 mu_report_check_nodes(struct mu_tool *tool)
 {
-    json_t *nodes = NULL;
+    json_auto_t *nodes = NULL;
     const char *name;
     size_t cursor = 0;
     int code;
@@ -362,6 +361,5 @@ mu_report_check_nodes(struct mu_tool *tool)
                                 name);
         }
     }
-    json_decref(nodes);
     return code;
 }

@@ -21,13 +21,12 @@
 static int
 submit(struct mu_tool *tool, json_t *request, uint64_t *ret_id)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = mu_client_ask(tool, json_incref(request), &answer);
 
     if (!code) {
         *ret_id = (uint64_t)mu_field_number(answer, "job");
     }
-    json_decref(answer);
     return code;
 }
 
@@ -69,7 +68,7 @@ int
 mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *job = json_object();
-    json_t *requests = json_pack("[{s:s, s:o}]", "request", "job-submit", "job", job);
+    json_auto_t *requests = json_pack("[{s:s, s:o}]", "request", "job-submit", "job", job);
     uint64_t id = 0;
     int code = submission_read(tool, argc, argv, job);
 
@@ -80,7 +79,6 @@ mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         mu_job_names_warn(tool, job);
     }
-    json_decref(requests);
     if (code || tool->is_dry_run) {
         return code;
     }
@@ -116,7 +114,7 @@ word_add(struct mu_tool *tool, const char *argument, json_t *requests)
 int
 mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *requests = json_array();
+    json_auto_t *requests = json_array();
     int worst = MU_TOOL_OK;
     json_t *request;
     size_t i;
@@ -128,9 +126,7 @@ mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
         worst = word_add(tool, argv[k], requests);
     }
     if (worst || tool->is_dry_run) {
-        worst = worst ? worst : mu_job_preview_show(tool, requests);
-        json_decref(requests);
-        return worst;
+        return worst ? worst : mu_job_preview_show(tool, requests);
     }
     json_array_foreach(requests, i, request)
     {
@@ -140,6 +136,5 @@ mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
         json_decref(answer);
         worst = code ? code : worst;
     }
-    json_decref(requests);
     return worst;
 }

@@ -122,7 +122,7 @@ write_node_ranges(struct mu_arena *arena, json_t *counts, struct mu_text_buffer 
 static void
 write_nodes(struct mu_arena *arena, const json_t *runs, struct mu_text_buffer *text)
 {
-    json_t *counts = json_object();
+    json_auto_t *counts = json_object();
     const char *between = "on ";
     const char *node;
     json_t *count;
@@ -146,7 +146,6 @@ write_nodes(struct mu_arena *arena, const json_t *runs, struct mu_text_buffer *t
         }
         between = ", ";
     }
-    json_decref(counts);
 }
 
 /* Where it runs, and why it waits or has failed. */
@@ -224,7 +223,7 @@ rows_merge(json_t *table, json_t *archived)
 static int
 archived_add(struct mu_tool *tool, int64_t highest, json_t **jobs)
 {
-    json_t *pages = json_array();
+    json_auto_t *pages = json_array();
     json_t *rows = json_array();
     const char *unanswered = NULL;
     int code = MU_TOOL_OK;
@@ -245,7 +244,6 @@ archived_add(struct mu_tool *tool, int64_t highest, json_t **jobs)
     for (size_t i = json_array_size(pages); i-- > 0;) {
         (void)json_array_extend(rows, json_array_get(pages, i));
     }
-    json_decref(pages);
     *jobs = rows_merge(*jobs, rows);
     if (unanswered && !code) {
         mu_tool_warn(tool, "older jobs might be missing: node \"%s\" has not answered", unanswered);
@@ -304,7 +302,7 @@ int
 mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
 {
     bool is_all = mu_arguments_has(tool, "--all") || mu_arguments_has(tool, "--failed");
-    json_t *jobs = NULL;
+    json_auto_t *jobs = NULL;
     size_t count;
     int code;
 
@@ -331,7 +329,6 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
                            : "No jobs are waiting or running. To include "
                              "finished jobs, run \"muster job list --all\".");
     }
-    json_decref(jobs);
     return code;
 }
 

@@ -12,6 +12,7 @@
 #include "show/loads.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
+#include "tools/common/config/xml.h"
 
 struct cluster {
     const struct mu_config *config;
@@ -49,7 +50,7 @@ hint(struct mu_tool *tool, const json_t *items, const char *key, const char *nam
 static void
 places_warn(struct mu_tool *tool, const char *node, const char *resource)
 {
-    json_t *status = mu_client_try_status();
+    json_auto_t *status = mu_client_try_status();
     const json_t *nodes = json_object_get(status, "nodes");
     const json_t *resources = json_object_get(status, "resources");
 
@@ -61,7 +62,6 @@ places_warn(struct mu_tool *tool, const char *node, const char *resource)
         mu_tool_warn(tool, "resource \"%s\" not found%s; the job waits until it is active",
                      resource, hint(tool, resources, "id", resource));
     }
-    json_decref(status);
 }
 
 /* Returns the capacity 'name' of 'node', as declared or else as measured. Negative: unknown. */
@@ -146,10 +146,10 @@ need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
 static void
 needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
 {
-    json_t *cib = mu_client_try("cib");
+    json_auto_t *cib = mu_client_try("cib");
     const char *xml = mu_field_text(cib, "xml");
     struct cluster cluster = {0};
-    struct mu_doc *doc = NULL;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
 
     if (xml && mu_doc_parse(mu_tool_span(xml, strlen(xml)), &doc, NULL) == 0 &&
         mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &cluster.config, NULL) == 0) {
@@ -165,15 +165,13 @@ needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
         }
         json_decref(load);
     }
-    mu_doc_free(doc);
-    json_decref(cib);
 }
 
 /* An empty page of jobs has the queues, also for users who cannot read the configuration. */
 static void
 queue_warn(struct mu_tool *tool, const char *queue)
 {
-    json_t *jobs = mu_client_try_request(
+    json_auto_t *jobs = mu_client_try_request(
         json_pack("{s:s, s:I}", "request", "jobs", "above", (json_int_t)INT64_MAX));
     const json_t *queues = json_object_get(jobs, "queues");
 
@@ -183,7 +181,6 @@ queue_warn(struct mu_tool *tool, const char *queue)
                      "configure property job-queue-%s=at-once=4\"",
                      queue, hint(tool, queues, "name", queue), queue);
     }
-    json_decref(jobs);
 }
 
 void

@@ -275,7 +275,7 @@ ids_read(const char *text, json_t *ids)
 static void
 take_after(struct form *form, const char *option, const char *name)
 {
-    json_t *after = json_array();
+    json_auto_t *after = json_array();
     const char *value = NULL;
     size_t cursor = 0;
 
@@ -288,7 +288,6 @@ take_after(struct form *form, const char *option, const char *name)
     if (json_array_size(after) > 0) {
         put(form, name, json_incref(after));
     }
-    json_decref(after);
 }
 
 /* Whether 'text' looks like the rest of Slurm's "--export A=1,B=2". */

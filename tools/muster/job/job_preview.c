@@ -80,10 +80,9 @@ request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
 static struct mu_loads
 loads_fetch(struct mu_tool *tool)
 {
-    json_t *result = mu_client_try("load");
+    json_auto_t *result = mu_client_try("load");
     struct mu_loads loads = mu_show_loads_read(json_object_get(result, "nodes"), &tool->arena);
 
-    json_decref(result);
     return loads;
 }
 
@@ -92,14 +91,11 @@ static json_t *
 jobs_settle(struct mu_tool *tool, struct mu_state *state, const struct mu_loads *loads)
 {
     const struct mu_show_jobs_call all = {.is_all = true, .loads = loads};
-    json_t *answer;
-    json_t *jobs;
+    json_auto_t *answer = NULL;
 
     mu_state_dump_begin_jobs(state, loads, mu_tool_now_ms(), &tool->arena);
     answer = mu_show_jobs(state, &all, mu_tool_now_ms(), &tool->arena);
-    jobs = json_incref(json_object_get(answer, "jobs"));
-    json_decref(answer);
-    return jobs;
+    return json_incref(json_object_get(answer, "jobs"));
 }
 
 /* A reason for waiting may change with every job that comes or goes. */
@@ -150,12 +146,10 @@ news_list(const json_t *before, const json_t *after, const uint64_t *asked,
 static bool
 is_state_withheld(void)
 {
-    json_t *granted = mu_client_try("permissions");
-    bool is_withheld = mu_field_is_true(granted, "jobs") &&
-                       json_is_false(json_object_get(granted, "job_preview"));
+    json_auto_t *granted = mu_client_try("permissions");
 
-    json_decref(granted);
-    return is_withheld;
+    return mu_field_is_true(granted, "jobs") &&
+           json_is_false(json_object_get(granted, "job_preview"));
 }
 
 /* Checks what can be checked without the state. Returns an exit code. */
@@ -188,9 +182,9 @@ effect_show(struct mu_tool *tool, const json_t *requests)
     struct mu_state *state;
     struct mu_loads loads;
     uint32_t coordinator;
-    json_t *before;
-    json_t *after;
-    json_t *news;
+    json_auto_t *before = NULL;
+    json_auto_t *after = NULL;
+    json_auto_t *news = NULL;
     int worst = mu_snapshot_get_state(tool, &state, &coordinator);
 
     if (worst) {
@@ -210,9 +204,6 @@ effect_show(struct mu_tool *tool, const json_t *requests)
         !mu_tool_answer(tool, json_pack("{s:O}", "jobs", news))) {
         mu_job_look_write(tool, news, "New state");
     }
-    json_decref(before);
-    json_decref(after);
-    json_decref(news);
     return worst;
 }
 

@@ -382,7 +382,7 @@ int
 mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_job_task task = {0};
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     json_t *request;
     json_t *job;
     int code = mu_job_look_argument(tool, argc, argv, &task);
@@ -402,6 +402,5 @@ mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
     if (!code && !mu_tool_answer(tool, json_incref(job))) {
         write_job(tool, job);
     }
-    json_decref(answer);
     return code;
 }

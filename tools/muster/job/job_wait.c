@@ -36,7 +36,7 @@ ask_quietly(const json_t *request, int64_t timeout_ms, json_t **ret_result)
 {
     struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int error = mu_connection_open(NULL, timeout_ms, &ipc, &err);
 
     error = error == -ENOENT ? -ECONNREFUSED : error;
@@ -47,7 +47,6 @@ ask_quietly(const json_t *request, int64_t timeout_ms, json_t **ret_result)
         error = error ? error : -EPROTO;
     }
     mu_connection_close(ipc);
-    json_decref(answer);
     return error;
 }
 
@@ -160,10 +159,9 @@ status_derive(json_t *job)
 static bool
 await_success(uint64_t id, struct mu_job_patience *patience)
 {
-    json_t *request = mu_job_look_request("job-wait", id);
+    json_auto_t *request = mu_job_look_request("job-wait", id);
     int64_t poll_ms = POLL_FIRST_MS;
-    json_t *result = NULL;
-    bool is_ok;
+    json_auto_t *result = NULL;
 
     for (int64_t left_ms; (left_ms = patience->until_ms - mu_tool_now_ms()) > 0;) {
         int error = ask_quietly(request, least(left_ms, ANSWER_MS), &result);
@@ -176,10 +174,7 @@ await_success(uint64_t id, struct mu_job_patience *patience)
             break;
         }
     }
-    is_ok = mu_field_is(result, "outcome", mu_job_outcome_name(MU_JOB_OUTCOME_OK));
-    json_decref(result);
-    json_decref(request);
-    return is_ok;
+    return mu_field_is(result, "outcome", mu_job_outcome_name(MU_JOB_OUTCOME_OK));
 }
 
 /* Waits for one job; '*ret_status' is its exit status. */

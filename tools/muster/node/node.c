@@ -81,18 +81,16 @@ print_node(const json_t *node, struct mu_arena *arena)
 int
 mu_muster_node_show(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *status = NULL;
-    json_t *shown = json_array();
+    json_auto_t *status = NULL;
+    json_auto_t *shown = json_array();
     json_t *node;
     size_t i;
     int code;
 
     if (argc > 1) {
-        json_decref(shown);
         return mu_error_unexpected(tool, argv[1]);
     }
     if (tool->file) {
-        json_decref(shown);
         return show_configured(tool, argc > 0 ? argv[0] : NULL);
     }
     code = mu_live_status(tool, &status);
@@ -110,8 +108,6 @@ mu_muster_node_show(struct mu_tool *tool, int argc, char **argv)
             print_node(node, &tool->arena);
         }
     }
-    json_decref(shown);
-    json_decref(status);
     return code;
 }
 
@@ -127,7 +123,7 @@ own_name(struct mu_tool *tool)
 static int
 local_name(struct mu_tool *tool, const char **ret_name)
 {
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     int code;
 
     if (tool->file) {
@@ -144,7 +140,6 @@ local_name(struct mu_tool *tool, const char **ret_name)
                                       "yet; specify a node");
         }
     }
-    json_decref(status);
     return code;
 }
 
@@ -154,14 +149,13 @@ all_names(struct mu_tool *tool, const char **ret_names, size_t *ret_count)
 {
     const struct mu_config *config;
     struct mu_errbuf err = {0};
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, false, &edit);
 
     if (code) {
         return code;
     }
     if (mu_config_read(&tool->arena, edit.doc, MU_CONFIG_LENIENT, &config, &err) < 0) {
-        mu_cib_edit_close(&edit);
         return mu_tool_fail_errbuf(tool, "the configuration", &err);
     }
     for (uint32_t i = 0; i < config->nodes_count && *ret_count < MU_NODES_COUNT_MAX; i++) {
@@ -169,7 +163,6 @@ all_names(struct mu_tool *tool, const char **ret_names, size_t *ret_count)
             ret_names[(*ret_count)++] = config->nodes[i].name;
         }
     }
-    mu_cib_edit_close(&edit);
     return MU_TOOL_OK;
 }
 
@@ -268,7 +261,7 @@ static int
 end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t count,
                       bool *ret_had_all)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = MU_TOOL_OK;
 
     *ret_had_all = mu_client_get(tool, "nodes", &answer) == 0;
@@ -281,7 +274,6 @@ end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t cou
             code = set_transient(tool, &nodes[i], 1, "standby", NULL);
         }
     }
-    json_decref(answer);
     return code;
 }
 
@@ -289,7 +281,7 @@ end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t cou
 static int
 replace_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t count)
 {
-    json_t *answer = mu_client_try("nodes");
+    json_auto_t *answer = mu_client_try("nodes");
     struct mu_tool_voice voice = mu_tool_hush(tool);
     bool has_any = false;
     int code = MU_TOOL_OK;
@@ -303,7 +295,6 @@ replace_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t
         }
     }
     mu_tool_speak(tool, voice);
-    json_decref(answer);
     return code || !has_any ? code : mu_client_settle(tool);
 }
 
@@ -329,7 +320,7 @@ end_permanent_standby(struct mu_cib_edit *edit, void *context)
 static void
 warn_of_update(const struct mu_tool *tool, const char *const *nodes, size_t count)
 {
-    json_t *update = mu_client_try("update");
+    json_auto_t *update = mu_client_try("update");
 
     for (size_t i = 0; i < count; i++) {
         if (mu_field_is_true(mu_field_find(json_object_get(update, "nodes"), "name", nodes[i]),
@@ -340,7 +331,6 @@ warn_of_update(const struct mu_tool *tool, const char *const *nodes, size_t coun
                          nodes[i]);
         }
     }
-    json_decref(update);
 }
 
 /* Standby for good is in the configuration, until the next start of the
@@ -443,7 +433,7 @@ warn_unfenceable(struct mu_tool *tool, const char *name)
 static int
 get_fencing_key(struct mu_tool *tool, const char *name, const char *action, const char **ret_key)
 {
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     const json_t *row;
     size_t i;
     int code = mu_live_status(tool, &status);
@@ -459,7 +449,6 @@ get_fencing_key(struct mu_tool *tool, const char *name, const char *action, cons
                 is_done ? mu_text_make(&tool->arena, "%s %zu", mu_field_text(row, "ended"), i) : "";
         }
     }
-    json_decref(status);
     return code;
 }
 
@@ -516,13 +505,11 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
 static bool
 is_active(const struct mu_tool *tool, const char *name)
 {
-    json_t *status = tool->file ? NULL : mu_client_try_status();
+    json_auto_t *status = tool->file ? NULL : mu_client_try_status();
     const json_t *node = mu_live_node(status, name);
-    bool is_online = mu_field_is_true(node, "online") && !mu_field_is_true(node, "unclean") &&
-                     !mu_status_fold_is_remote(node);
 
-    json_decref(status);
-    return is_online;
+    return mu_field_is_true(node, "online") && !mu_field_is_true(node, "unclean") &&
+           !mu_status_fold_is_remote(node);
 }
 
 int
@@ -572,7 +559,7 @@ static int
 show_attribute(struct mu_tool *tool, const char *node, const char *name,
                enum mu_edit_set set)
 {
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     const char *value;
     int code = mu_cib_edit_open(tool, false, &edit);
 
@@ -588,7 +575,6 @@ show_attribute(struct mu_tool *tool, const char *node, const char *name,
                             "\"muster configure show %s\"",
                             name, node, node);
     }
-    mu_cib_edit_close(&edit);
     return code;
 }
 
@@ -618,7 +604,7 @@ mu_muster_node_attribute(struct mu_tool *tool, int argc, char **argv)
 static int
 show_transient(struct mu_tool *tool, const char *node, const char *name)
 {
-    json_t *status;
+    json_auto_t *status = NULL;
     const char *value;
     int code = mu_live_status(tool, &status);
 
@@ -632,7 +618,6 @@ show_transient(struct mu_tool *tool, const char *node, const char *name)
                             "\"%s\"; run \"muster node show %s\"",
                             name, node, node);
     }
-    json_decref(status);
     return code;
 }
 

@@ -16,6 +16,7 @@
 #include "tools/common/cli/timespec.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
+#include "tools/common/config/xml.h"
 #include "tools/common/preview/forecast.h"
 #include "tools/common/preview/preview.h"
 #include "tools/common/status/override_text.h"
@@ -175,7 +176,7 @@ static int
 look_at_end(struct mu_tool *tool, const struct mu_doc *cib,
             const struct maintenance *maintenance, const char **ret_text)
 {
-    struct mu_doc *later;
+    MU_XML_AUTO struct mu_doc *later = NULL;
     struct mu_text_buffer text;
     struct mu_forecast foresee;
     struct mu_report report;
@@ -196,7 +197,6 @@ look_at_end(struct mu_tool *tool, const struct mu_doc *cib,
     if (!code) {
         code = mu_forecast_make_at(tool, later, when_ms, &foresee);
     }
-    mu_doc_free(later);
     if (code) {
         return code;
     }
@@ -328,8 +328,8 @@ int
 mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_cib_edit edit;
-    json_t *status = NULL;
-    json_t *shown = json_array();
+    json_auto_t *status = NULL;
+    json_auto_t *shown = json_array();
     int64_t now_ms;
     int code;
 
@@ -350,7 +350,5 @@ mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
     if (status && !code) {
         mu_cib_edit_close(&edit);
     }
-    json_decref(shown);
-    json_decref(status);
     return code;
 }

@@ -410,7 +410,7 @@ change(struct mu_cib_edit *edit, void *context)
     struct mu_tool *tool = edit->tool;
     bool is_live = edit->has_status && !tool->file && !tool->draft;
     struct mu_report report;
-    struct mu_doc *old = NULL;
+    MU_XML_AUTO struct mu_doc *old = NULL;
     int code = MU_TOOL_OK;
 
     mu_report_init(&report, &tool->arena);
@@ -455,7 +455,6 @@ change(struct mu_cib_edit *edit, void *context)
         edit->doc = old;
         old = NULL;
     }
-    mu_doc_free(old);
     return code;
 }
 

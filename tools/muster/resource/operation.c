@@ -89,7 +89,7 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_table table = mu_table_make(tool, 6);
     const struct mu_doc_element *root;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     json_t *operations;
     int code;
 
@@ -120,7 +120,6 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     if (table.rows.count > 0) {
         mu_table_print(&table);
     }
-    mu_cib_edit_close(&edit);
     if (json_array_size(operations) == 0 && argc > 0) {
         json_decref(operations);
         return mu_tool_fail(tool, "resource \"%s\": %s", argv[0],

@@ -291,7 +291,7 @@ mu_muster_ra_info(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_agents_name name;
     struct mu_errbuf err = {0};
-    struct mu_doc *doc;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
     size_t size;
     char *xml;
 
@@ -308,7 +308,6 @@ mu_muster_ra_info(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, info_json(tool, doc))) {
         write_info(tool, doc);
     }
-    mu_doc_free(doc);
     return MU_TOOL_OK;
 }
 

@@ -301,24 +301,20 @@ group_find(const json_t *status, const char *id)
 static bool
 may_clean_all(void)
 {
-    json_t *answer = mu_client_try("permissions");
-    bool is_allowed = mu_field_is_true(answer, "cleanup");
+    json_auto_t *answer = mu_client_try("permissions");
 
-    json_decref(answer);
-    return is_allowed;
+    return mu_field_is_true(answer, "cleanup");
 }
 
 /* Sends a cleanup or refresh, which covers the whole group of 'id' unless 'is_exact'. */
 static int
 forget(struct mu_tool *tool, const char *request, const char *id, const char *node, bool is_exact)
 {
-    json_t *status = id && !is_exact && !tool->file ? mu_client_try_status() : NULL;
+    json_auto_t *status = id && !is_exact && !tool->file ? mu_client_try_status() : NULL;
     const char *group = group_find(status, id);
     const char *scope = group && may_clean_all() ? group : id;
-    int code = mu_request_send(tool, request, (const char *[]){"resource", scope, "node", node, NULL});
 
-    json_decref(status);
-    return code;
+    return mu_request_send(tool, request, (const char *[]){"resource", scope, "node", node, NULL});
 }
 
 int
@@ -405,7 +401,7 @@ int
 mu_muster_resource_locate(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *resources;
-    json_t *status;
+    json_auto_t *status = NULL;
     int code = mu_live_status(tool, &status);
 
     if (code) {
@@ -427,7 +423,6 @@ mu_muster_resource_locate(struct mu_tool *tool, int argc, char **argv)
             json_pack("{s:s, s:o}", "id", argv[i], "locations", locations));
     }
     (void)mu_tool_answer(tool, json_pack("{s:o}", "resources", resources));
-    json_decref(status);
     return code;
 }
 
@@ -450,12 +445,11 @@ print_resource(const json_t *one)
 int
 mu_muster_resource_status(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *status;
-    json_t *shown = json_array();
+    json_auto_t *status = NULL;
+    json_auto_t *shown = json_array();
     int code = mu_live_status(tool, &status);
 
     if (code) {
-        json_decref(shown);
         return code;
     }
     mu_field_foreach(one, status, "resources") {
@@ -475,8 +469,6 @@ mu_muster_resource_status(struct mu_tool *tool, int argc, char **argv)
             print_resource(one);
         }
     }
-    json_decref(shown);
-    json_decref(status);
     return code;
 }
 
@@ -492,7 +484,7 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
                                          (const char *const *)(uintptr_t)argv,
                                      .ids_count = 1,
                                      .set = set};
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     const char *value;
     int code;
 
@@ -526,7 +518,6 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
                             "\"muster configure show %s\"",
                             argv[2], argv[0], argv[0]);
     }
-    mu_cib_edit_close(&edit);
     return code;
 }
 
@@ -554,7 +545,7 @@ static int
 fail_counts_set(struct mu_tool *tool, const struct fail_count *count, const char *value)
 {
     const struct mu_op op = {count->resource, count->has_op ? count->op : NULL, -1};
-    json_t *status = tool->file ? NULL : mu_client_try_status();
+    json_auto_t *status = tool->file ? NULL : mu_client_try_status();
     bool is_set = false;
     int code = MU_TOOL_OK;
     json_t *attribute;
@@ -574,7 +565,6 @@ fail_counts_set(struct mu_tool *tool, const struct fail_count *count, const char
             is_set = true;
         }
     }
-    json_decref(status);
     return is_set ? code : fail_count_set(tool, count, value);
 }
 
@@ -586,7 +576,7 @@ fail_count_show(struct mu_tool *tool, const struct fail_count *count)
                                        count->has_op ? count->op : NULL,
                                        count->has_op ? count->interval_ms : -1};
     int64_t sum = 0;
-    json_t *status;
+    json_auto_t *status = NULL;
     json_t *attribute;
     const char *key;
     int code = mu_live_status(tool, &status);
@@ -608,7 +598,6 @@ fail_count_show(struct mu_tool *tool, const struct fail_count *count)
             sum += number;
         }
     }
-    json_decref(status);
     mu_json_result_value(
         tool, "status",
         mu_text_make(&tool->arena, "fail-count-%s", count->resource),

@@ -64,7 +64,7 @@ check_by_plan(struct mu_cib_edit *edit, const struct restart *restart,
 static int
 check_by_status(struct mu_tool *tool, const struct restart *restart)
 {
-    json_t *status;
+    json_auto_t *status = NULL;
     int code = mu_live_status(tool, &status);
 
     for (int i = 0; i < restart->count && !code; i++) {
@@ -81,7 +81,6 @@ check_by_status(struct mu_tool *tool, const struct restart *restart)
         }
         code = check(tool, restart->ids[i], is_running, would_stop);
     }
-    json_decref(status);
     return code;
 }
 
@@ -156,8 +155,8 @@ static int
 follow(struct mu_tool *tool, struct restart *restart)
 {
     int64_t began_ms = mu_tool_now_ms();
-    json_t *status;
-    json_t *answer = json_array();
+    json_auto_t *status = NULL;
+    json_auto_t *answer = json_array();
     bool is_done;
     int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, RESTART_WAIT_MS), is_enough, restart,
                             &status, &is_done);
@@ -191,8 +190,6 @@ follow(struct mu_tool *tool, struct restart *restart)
     if (status) {
         (void)mu_tool_answer(tool, json_incref(answer));
     }
-    json_decref(answer);
-    json_decref(status);
     return code;
 }
 
@@ -201,13 +198,10 @@ follow(struct mu_tool *tool, struct restart *restart)
 static int
 settle(struct mu_tool *tool, struct restart *restart)
 {
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     bool is_done;
-    int code = mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, &status,
-                            &is_done);
 
-    json_decref(status);
-    return code;
+    return mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, &status, &is_done);
 }
 
 int

@@ -16,7 +16,7 @@ int
 mu_schedule_get_config(struct mu_tool *tool, const struct mu_config **ret_config)
 {
     struct mu_errbuf err = {.text = ""};
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, false, &edit);
 
     if (code) {
@@ -26,7 +26,6 @@ mu_schedule_get_config(struct mu_tool *tool, const struct mu_config **ret_config
     if (mu_config_read(&tool->arena, edit.doc, MU_CONFIG_LENIENT, ret_config, &err) < 0) {
         code = mu_tool_fail_errbuf(tool, "configuration", &err);
     }
-    mu_cib_edit_close(&edit);
     return code;
 }
 

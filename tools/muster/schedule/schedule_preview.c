@@ -22,10 +22,9 @@ enum { COUNT_DEFAULT = 5, COUNT_MAX = 10000 };
 static bool
 has_configuration(const struct mu_tool *tool)
 {
-    json_t *status = tool->file ? NULL : mu_client_try_status();
+    json_auto_t *status = tool->file ? NULL : mu_client_try_status();
     bool has_status = status != NULL;
 
-    json_decref(status);
     return tool->file || has_status;
 }
 

@@ -38,12 +38,11 @@ is_started_on(const struct run *run, const char *node)
 static int
 overlap_check(struct mu_tool *tool, const char *series)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = mu_client_ask(tool, json_pack("{s:s, s:s}", "request", "jobs", "schedule", series),
                              &answer);
     long long job = mu_field_number(json_array_get(json_object_get(answer, "jobs"), 0), "id");
 
-    json_decref(answer);
     if (code || job == 0 || tool->is_forced) {
         return code;
     }
@@ -150,7 +149,7 @@ static int
 requests_submit(struct mu_tool *tool, const json_t *requests)
 {
     uint64_t *ids = mu_arena_new(&tool->arena, uint64_t, json_array_size(requests));
-    json_t *list = json_array();
+    json_auto_t *list = json_array();
     int code = MU_TOOL_OK;
     size_t count = 0;
 
@@ -170,7 +169,6 @@ requests_submit(struct mu_tool *tool, const json_t *requests)
             mu_output_format("%llu\n", (unsigned long long)ids[i]);
         }
     }
-    json_decref(list);
     return code || !tool->is_waiting ? code : mu_job_look_wait(tool, ids, count);
 }
 

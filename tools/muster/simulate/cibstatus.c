@@ -76,7 +76,7 @@ int
 mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_text_buffer text;
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int error;
     int code;
 
@@ -91,7 +91,6 @@ mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
     mu_snapshot_warn_hidden(tool);
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_file(edit.doc, &text);
-    mu_cib_edit_close(&edit);
     error = mu_tool_write_file(argv[0], text.data, text.length);
     if (error) {
         return mu_error_file(tool, "write", argv[0], error);

@@ -82,7 +82,7 @@ event_name(struct mu_tool *tool, int argc, char **argv)
 static void
 jobs_tell(struct mu_simulation *simulation, int length, char **argv, json_t *steps)
 {
-    json_t *losses;
+    json_auto_t *losses = NULL;
 
     if (length != 2 || strcmp(argv[0], "node-down") != 0) {
         return;
@@ -99,7 +99,6 @@ jobs_tell(struct mu_simulation *simulation, int length, char **argv, json_t *ste
         mu_job_loss_write(losses, "  ", &text);
         mu_output_print(text.data);
     }
-    json_decref(losses);
 }
 
 /* First the situation, then what happens. */
@@ -153,7 +152,7 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
     int argc, char **argv)
 {
     struct mu_tool *tool = simulation->tool;
-    json_t *steps = tool->is_json ? json_array() : NULL;
+    json_auto_t *steps = tool->is_json ? json_array() : NULL;
     unsigned count = 0;
     int code = snapshot_read(tool, path, cib, &simulation->snapshot);
 
@@ -182,7 +181,6 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
             mu_muster_simulate_print(simulation->snapshot, plan);
         }
     }
-    json_decref(steps);
     return code;
 }
 

@@ -187,7 +187,7 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
     };
     json_t *out = json_object();
     json_t *after = json_array();
-    json_t *until = json_array();
+    json_auto_t *until = json_array();
 
     json_object_set_new(out, "id", json_integer(id));
     if (mu_plan_is_implied_fencing(action)) {
@@ -221,7 +221,6 @@ mu_muster_simulate_action_json(const struct mu_snapshot *snapshot,
     if (action->sparing_count > 0) {
         json_object_set(out, "runs_until", until);
     }
-    json_decref(until);
     if (action->in_flight) {
         json_object_set_new(out, "in_flight",
                             json_integer((json_int_t)action->in_flight));

@@ -129,8 +129,8 @@ watch_status(struct mu_tool *tool)
 int
 mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
 {
-    json_t *status = NULL;
-    json_t *load;
+    json_auto_t *status = NULL;
+    json_auto_t *load = NULL;
     int code;
 
     if (is_classic(tool)) {
@@ -167,12 +167,10 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
     }
     load = tool->past ? NULL : mu_client_try("load");
     mu_load_text_attach(status, load);
-    json_decref(load);
     code = show_status(tool, status);
     if (!tool->past && mu_adoption_is_unfinished(status)) {
         mu_tool_warn(tool, MU_ADOPTION_UNFINISHED);
     }
-    json_decref(status);
     return code;
 }
 
@@ -205,7 +203,7 @@ mu_muster_look_version(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
-    json_t *daemon = NULL;
+    json_auto_t *daemon = NULL;
     const char *version;
 
     /* Without a daemon the tool's own version is still an answer. */
@@ -224,6 +222,5 @@ mu_muster_look_version(struct mu_tool *tool, int argc, char **argv)
         mu_output_format("muster %s\n%s %s\n", PACKAGE_VERSION, mu_local_daemon_name(),
                          version ? version : "is not responding");
     }
-    json_decref(daemon);
     return MU_TOOL_OK;
 }

@@ -94,7 +94,7 @@ ask(struct top *top, const char *name)
     struct mu_errbuf err = {0};
     char request[64];
     char *text = NULL;
-    json_t *answer;
+    json_auto_t *answer = NULL;
     json_t *result;
 
     if (!top->ipc) {
@@ -108,7 +108,6 @@ ask(struct top *top, const char *name)
     }
     answer = json_loads(text, JSON_ALLOW_NUL, NULL);
     result = json_incref(json_object_get(answer, "result"));
-    json_decref(answer);
     free(text);
     return result;
 }
