@@ -13,12 +13,6 @@
 #include "sched/sched.h"
 #include "tools/common/config/xml.h"
 
-enum {
-    RC_NOT_INSTALLED = 5,
-    RC_NOT_RUNNING = 7,
-    RC_PROMOTED = 8,
-    RC_COUNT = 11
-};
 #define THRESHOLD_NONE 1000000
 
 /* A probe that finds a resource running, promoted or not is no failure, and
@@ -42,10 +36,10 @@ is_failure(const struct mu_status_op *op)
     case MU_OP_STATUS_ERROR_FATAL:
     case MU_OP_STATUS_NOT_CONNECTED:
     case MU_OP_STATUS_INVALID:
-        return !is_probe || op->rc != RC_NOT_RUNNING;
+        return !is_probe || op->rc != MU_RC_NOT_RUNNING;
     }
     if (is_probe) {
-        return op->rc != 0 && op->rc != RC_NOT_RUNNING && op->rc != RC_PROMOTED;
+        return op->rc != 0 && op->rc != MU_RC_NOT_RUNNING && op->rc != MU_RC_PROMOTED;
     }
     return op->rc != (op->expected_rc >= 0 ? op->expected_rc : 0);
 }
@@ -87,7 +81,7 @@ is_left_stopped(const struct mu_classic *classic, uint32_t node, const char *res
 {
     const struct mu_tree_item *item = mu_classic_find(classic, resource);
 
-    return op->status == MU_OP_STATUS_DONE && op->rc == RC_NOT_RUNNING && item &&
+    return op->status == MU_OP_STATUS_DONE && op->rc == MU_RC_NOT_RUNNING && item &&
            !item->is_managed && !item->is_blocked &&
            !classic->plan->nodes_before[node].is_in_maintenance;
 }
@@ -112,7 +106,7 @@ static bool
 is_masked(const struct mu_status_op *op)
 {
     return strcmp(op->key.name, "monitor") == 0 && op->key.interval_ms == 0 &&
-           (op->rc == RC_NOT_INSTALLED || op->rc == MU_RC_INVALID_PARAM ||
+           (op->rc == MU_RC_NOT_INSTALLED || op->rc == MU_RC_INVALID_PARAM ||
             op->status == MU_OP_STATUS_NOT_INSTALLED);
 }
 

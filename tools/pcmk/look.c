@@ -51,8 +51,7 @@ mu_pcmk_look_element(const struct mu_doc_element *cib, const char *id)
 {
     const struct mu_doc_element *top = mu_doc_first_named(cib, "configuration");
 
-    top = mu_doc_first_named(top ? top : cib, "resources");
-    return mu_doc_find(top, id);
+    return mu_doc_find(mu_doc_first_named(top ? top : cib, "resources"), id);
 }
 
 const struct mu_tree_item *

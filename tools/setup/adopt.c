@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/setup/adopt.h"
 #include "tools/common/config/xml.h"
@@ -237,7 +238,7 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0) {
-        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
+        return mu_error_unexpected(tool, argv[0]);
     }
     code = mu_setup_machine_begin(tool, &adopt.machine);
     if (code) {

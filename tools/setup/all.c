@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/live.h"
@@ -131,9 +132,8 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     const char *running;
     json_t *status = NULL;
     bool is_known;
-    int code = argc > 0
-                   ? mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0])
-                   : cluster_read(tool, &machine);
+    int code = argc > 0 ? mu_error_unexpected(tool, argv[0])
+                        : cluster_read(tool, &machine);
 
     if (code) {
         return code;
@@ -209,9 +209,8 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     const char *missing;
     bool *has_failed;
     bool is_good;
-    int code = argc > 0
-                   ? mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0])
-                   : cluster_read(tool, &machine);
+    int code = argc > 0 ? mu_error_unexpected(tool, argv[0])
+                        : cluster_read(tool, &machine);
 
     if (code) {
         return code;

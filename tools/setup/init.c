@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
@@ -321,7 +322,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     init.failover = mu_arguments_text(tool, "--failover");
     init.device = mu_arguments_text(tool, "--quorum-device");
     if (argc > 0) {
-        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
+        return mu_error_unexpected(tool, argv[0]);
     }
     code = mu_setup_machine_begin(tool, &init.machine);
     code = code ? code : mu_setup_remote_check_none(tool);

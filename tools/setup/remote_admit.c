@@ -137,7 +137,7 @@ key_send(struct batch *batch, struct joiner *joiner)
 static void
 keys_send(struct batch *batch)
 {
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     json_auto_t *status = mu_setup_machine_status(&batch->tool);
     bool is_open = status && mu_cib_edit_open(&batch->tool, false, &edit) == MU_TOOL_OK;
     const struct mu_config *config = is_open ? config_read(&batch->tool, edit.doc) : NULL;
@@ -155,9 +155,6 @@ keys_send(struct batch *batch)
         } else {
             refuse(one, err.text);
         }
-    }
-    if (is_open) {
-        mu_cib_edit_close(&edit);
     }
 }
 

@@ -153,7 +153,7 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     tool->is_status_hidden = mu_field_is_true(result, "status_hidden");
     edit->in_force = in_force_find(json_object_get(result, "configuration"),
                                    mu_cib_edit_before(edit));
-    if (mu_doc_parse(mu_tool_span(edit->before, edit->before_size), &edit->doc, &err)) {
+    if (mu_doc_parse(mu_cib_edit_before(edit), &edit->doc, &err)) {
         return mu_tool_fail_errbuf(tool, "the configuration from musterd",
                                    &err);
     }

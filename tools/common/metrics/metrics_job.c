@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/common/metrics/metrics_job.h"
 
-#include "base/time.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/metrics/metric.h"
 
@@ -25,10 +24,9 @@ read_failure(const json_t *schedule, const char *field)
 static int64_t
 read_seconds(const json_t *schedule, const char *field)
 {
-    const char *time = mu_field_text(schedule, field);
-    int64_t wall_ms;
+    int64_t wall_ms = mu_field_time_or(schedule, field, INT64_MIN);
 
-    return time && mu_time_parse(time, &wall_ms) == 0 ? wall_ms / 1000 : NO_SAMPLE;
+    return wall_ms == INT64_MIN ? NO_SAMPLE : wall_ms / 1000;
 }
 
 static const struct {

@@ -171,12 +171,10 @@ show_tickets(struct mu_tool *tool, const char *ticket)
     if (code) {
         return code;
     }
-    one = mu_doc_root(edit.doc);
-    for (; one; one = mu_doc_walk(one, mu_doc_root(edit.doc))) {
-        if (mu_doc_is(one, "ticket_state") && mu_xml_has(one, "id", ticket)) {
-            ticket_print(tool, one);
-            return MU_TOOL_OK;
-        }
+    one = mu_xml_search(mu_doc_root(edit.doc), "ticket_state", "id", ticket);
+    if (one) {
+        ticket_print(tool, one);
+        return MU_TOOL_OK;
     }
     mu_snapshot_warn_hidden(tool);
     if (tool->is_status_hidden) {
@@ -215,15 +213,9 @@ warn_of_booth(struct mu_tool *tool, const char *ticket)
 int
 mu_muster_cluster_ticket(struct mu_tool *tool, int argc, char **argv)
 {
-    static const char *const verbs[] = {"grant",    "revoke", "standby",
-                                        "activate", "show",   NULL};
     int code;
-    bool is_known = false;
 
-    for (unsigned i = 0; argc > 0 && verbs[i]; i++) {
-        is_known = is_known || strcmp(argv[0], verbs[i]) == 0;
-    }
-    if (argc != 2 || !is_known) {
+    if (argc != 2 || !mu_tool_is_one_of(argv[0], "grant revoke standby activate show")) {
         return mu_tool_usage(tool, "invalid arguments: expected grant, revoke, "
                                    "standby, activate or show, followed by a "
                                    "ticket name");

@@ -39,6 +39,12 @@ program_find(struct mu_tool *tool)
 static int
 program_run(struct mu_tool *tool, int argc, char **argv)
 {
+    const struct {
+        bool is_set;
+        const char *name;
+    } flags[] = {{tool->is_yes, "--yes"},          {tool->is_dry_run, "--dry-run"},
+                 {tool->is_forced, "--force"},     {tool->is_quiet, "--quiet"},
+                 {tool->is_json, "--format=json"}, {tool->is_waiting, "--wait"}};
     const char *program = program_find(tool);
     char **words =
         mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 13);
@@ -60,23 +66,10 @@ program_run(struct mu_tool *tool, int argc, char **argv)
                              given->text ? "=" : "", given->text ? given->text : "");
         }
     }
-    if (tool->is_yes) {
-        words[count++] = mu_arena_strdup(&tool->arena, "--yes");
-    }
-    if (tool->is_dry_run) {
-        words[count++] = mu_arena_strdup(&tool->arena, "--dry-run");
-    }
-    if (tool->is_forced) {
-        words[count++] = mu_arena_strdup(&tool->arena, "--force");
-    }
-    if (tool->is_quiet) {
-        words[count++] = mu_arena_strdup(&tool->arena, "--quiet");
-    }
-    if (tool->is_json) {
-        words[count++] = mu_arena_strdup(&tool->arena, "--format=json");
-    }
-    if (tool->is_waiting) {
-        words[count++] = mu_arena_strdup(&tool->arena, "--wait");
+    for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
+        if (flags[i].is_set) {
+            words[count++] = mu_arena_strdup(&tool->arena, flags[i].name);
+        }
     }
     if (tool->message) {
         words[count++] =

@@ -6,7 +6,6 @@
 
 #include "base/name_ranges.h"
 #include "base/text.h"
-#include "client/connection.h"
 #include "job/job.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
@@ -66,17 +65,11 @@ static int
 page_ask(struct mu_tool *tool, int64_t above, bool is_all, json_t **ret_answer)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_connection *ipc;
-    int code = mu_client_open(tool, &ipc);
-
-    if (code) {
-        return code;
-    }
-    code = mu_client_ask_on(
-        tool, ipc,
+    int code = mu_client_call(
+        tool,
         json_pack("{s:s, s:b, s:I}", "request", "jobs", "all", is_all, "above", (json_int_t)above),
         mu_tool_timeout_ms(tool, ANSWER_MS), &answer);
-    mu_connection_close(ipc);
+
     if (answer.error == -EINVAL) {
         return mu_client_ask(tool, json_pack("{s:s, s:b}", "request", "jobs", "all", is_all),
                              ret_answer);
@@ -89,17 +82,12 @@ json_t *
 mu_job_look_running(struct mu_tool *tool)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
-    struct mu_connection *ipc = NULL;
     json_t *jobs;
 
-    if (tool->file || mu_client_open(tool, &ipc) != MU_TOOL_OK) {
-        return NULL;
+    if (tool->file ||
+        mu_client_call(tool, json_pack("{s:s}", "request", "jobs"), RUNNING_MS, &answer)) {
+        return NULL; /* Of a version that knows no jobs. */
     }
-    if (mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "jobs"),
-                         RUNNING_MS, &answer) != MU_TOOL_OK) {
-        answer.result = NULL; /* Of a version that knows no jobs. */
-    }
-    mu_connection_close(ipc);
     jobs = json_incref(json_object_get(answer.result, "jobs"));
     json_decref(answer.result);
     return jobs;

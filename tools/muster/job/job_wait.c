@@ -80,7 +80,6 @@ mu_job_wait_ask(struct mu_tool *tool, struct mu_job_patience *patience, json_t *
 {
     bool is_newly_away = patience->has_answered; /* The request may have waited long before. */
     int64_t give_up_ms = 0;
-    struct mu_connection *ipc = NULL;
     int error;
     int code;
 
@@ -99,11 +98,8 @@ mu_job_wait_ask(struct mu_tool *tool, struct mu_job_patience *patience, json_t *
         answer->text = "timed out waiting for an answer from the cluster; run \"muster status\"";
         return MU_TOOL_FAILED;
     }
-    code = error ? mu_client_open(tool, &ipc) : MU_TOOL_OK;
-    if (error && !code) {
-        code = mu_client_ask_on(tool, ipc, json_incref(request), answer_ms(patience), answer);
-        mu_connection_close(ipc);
-    }
+    code = error ? mu_client_call(tool, json_incref(request), answer_ms(patience), answer)
+                 : MU_TOOL_OK;
     json_decref(request);
     return code;
 }

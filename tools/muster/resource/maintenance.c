@@ -327,7 +327,7 @@ show_one(struct mu_tool *tool, const struct mu_doc *cib,
 int
 mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_cib_edit edit;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     json_auto_t *status = NULL;
     json_auto_t *shown = json_array();
     int64_t now_ms;
@@ -346,9 +346,6 @@ mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
     if (!code && !mu_tool_answer(tool, json_incref(shown)) &&
         json_array_size(shown) == 0) {
         mu_output_line("nothing is in maintenance");
-    }
-    if (status && !code) {
-        mu_cib_edit_close(&edit);
     }
     return code;
 }

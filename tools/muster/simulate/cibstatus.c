@@ -77,7 +77,6 @@ mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_text_buffer text;
     MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
-    int error;
     int code;
 
     if (source_of(tool)) {
@@ -91,9 +90,8 @@ mu_muster_cibstatus_save(struct mu_tool *tool, int argc, char **argv)
     mu_snapshot_warn_hidden(tool);
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_file(edit.doc, &text);
-    error = mu_tool_write_file(argv[0], text.data, text.length);
-    if (error) {
-        return mu_error_file(tool, "write", argv[0], error);
+    if (mu_tool_save(tool, argv[0], text.data, text.length)) {
+        return MU_TOOL_FAILED;
     }
     if (mu_session_get(tool, "events")) {
         mu_tool_say(tool, "the saved file does not include the simulated "
@@ -123,7 +121,7 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
         return mu_json_result_text(tool, "events", events);
     }
     if (argc > 0) {
-        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
+        return mu_error_unexpected(tool, argv[0]);
     }
     if (source_of(tool)) {
         tool->file = source_of(tool);

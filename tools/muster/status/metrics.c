@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/secret.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
@@ -417,7 +418,7 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0) {
-        return mu_tool_usage(tool, "unexpected argument \"%s\"", argv[0]);
+        return mu_error_unexpected(tool, argv[0]);
     }
     code = mu_classic_run_read(tool, &classic, &answer);
     if (code) {
