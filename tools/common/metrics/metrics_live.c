@@ -48,8 +48,7 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
                          ? 1
                          : 0;
         }
-        mu_text_buffer_add(text, "muster_resources{state=\"%s\"} %u\n", states[j],
-                           count);
+        mu_metric_sample(text, "muster_resources", "state", states[j], count);
     }
 }
 
