@@ -17,7 +17,6 @@
 #include "base/encoding.h"
 #include "base/limits.h"
 #include "base/text.h"
-#include "base/time.h"
 #include "model/names.h"
 #include "show/diagnostic.h"
 #include "sys/atomic_file.h"
@@ -465,13 +464,4 @@ int64_t
 mu_tool_now_ms(void)
 {
     return mu_clock_wall_ms();
-}
-
-const char *
-mu_tool_format_span(struct mu_arena *arena, int64_t ms)
-{
-    char *text = mu_arena_new(arena, char, MU_TIME_SIZE);
-
-    mu_time_span(ms, text);
-    return text;
 }

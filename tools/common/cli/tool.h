@@ -18,6 +18,7 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "base/span.h"
+#include "base/time.h"
 #include "base/vec.h"
 
 /* Starts a line that holds a diagnostic as JSON (RFC 7464). Messages cannot contain it. */
@@ -213,7 +214,14 @@ MU_NODISCARD int mu_tool_save(const struct mu_tool *tool, const char *path, cons
                               size_t size);
 
 /* Returns a duration as mu_time_span() formats it. */
-const char *mu_tool_format_span(struct mu_arena *arena, int64_t ms);
+static inline const char *
+mu_tool_format_span(struct mu_arena *arena, int64_t ms)
+{
+    char *text = mu_arena_new(arena, char, MU_TIME_SIZE);
+
+    mu_time_span(ms, text);
+    return text;
+}
 
 /* Returns whether 'argument' is exactly one of the space-separated 'keywords'. */
 bool mu_tool_is_one_of(const char *argument, const char *keywords);
