@@ -141,7 +141,8 @@ class Options(OnFile):
                 text += source("tools/muster/simulate/simulate.c")
             if command in ("status", "why", "simulate", "configure show"):
                 text += source("tools/muster/cli/at.c")
-            if re.search(r"mu_declare_|mu_muster_configure_put|mu_muster_draft_merge|MUSTER_RESTORE", text):
+            if re.search(r"mu_declare_|mu_muster_(configure_put|input_put|draft_merge)|"
+                         r"MUSTER_RESTORE", text):
                 text += source("tools/muster/configure/declare.c")
             if command == "drill":
                 text += source("tools/muster/drill/live_drill.c")
