@@ -255,7 +255,7 @@ result_print(struct mu_tool *tool, const struct test *test)
 int
 mu_muster_fence_watchdog(struct mu_tool *tool, int argc, char **argv)
 {
-    struct test test = {.node = argv[0]};
+    struct test test = {.node = argv[0], .watchdog = ""};
     const char *effect;
     int code = tool->file ? mu_error_needs_cluster(tool) : cluster_check(tool, &test);
 
