@@ -654,6 +654,31 @@ assert_message_is_hidden(const json_t *answer)
     mu_acl_view_done(&view);
 }
 
+START_TEST(an_error_does_not_confirm_the_guess_of_a_secret)
+{
+    static const char cib[] = "<cib/>";
+    static const char error[] = "{\"error\":{\"text\":\"revision hunter2x not found\"}}";
+    static const char result[] = "{\"result\":{\"text\":\"login with hunter2x failed\"}}";
+    struct mu_acl_view view = {0};
+    char *cut;
+
+    mu_acl_view_init(&view);
+    mu_index_init(&view.hidden, &view.arena);
+    view.is_open = true;
+    mu_secret_values_add(&view.arena, &view.secrets, "hunter2x");
+    ck_assert_int_eq(mu_doc_parse((struct mu_span){(const unsigned char *)cib, sizeof(cib) - 1},
+                                  &view.cib, NULL),
+                     0);
+    cut = mu_acl_view_cut(&view, error, strlen(error), false);
+    ck_assert_str_eq(cut, error);
+    free(cut);
+    cut = mu_acl_view_cut(&view, result, strlen(result), false);
+    ck_assert_ptr_nonnull(strstr(cut, "login with [removed] failed"));
+    free(cut);
+    mu_acl_view_done(&view);
+}
+END_TEST
+
 START_TEST(a_restricted_user_does_not_get_the_resources_of_a_failback)
 {
     json_t *answer = json_pack("{s:s}", "xml",
@@ -740,6 +765,7 @@ main(void)
     tcase_add_test(all, a_note_in_the_wording_of_another_release_is_not_repeated);
     tcase_add_test(all, who_was_away_asks_from_a_little_earlier);
     tcase_add_test(all, a_restricted_user_does_not_get_the_message_of_a_revision);
+    tcase_add_test(all, an_error_does_not_confirm_the_guess_of_a_secret);
     tcase_add_test(all, a_restricted_user_does_not_get_the_resources_of_a_failback);
     tcase_add_loop_test(all, a_timeline_distinguishes_an_unclean_member_from_a_lost_node, 0, 2);
     tcase_add_test(all, a_fencing_note_has_its_attempt_and_only_the_first_has_the_cause);

@@ -435,7 +435,14 @@ mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (answer && !(is_event && is_about_hidden(view, answer)) &&
         !is_hidden_event(view, json_object_get(answer, "result"))) {
+        const mu_secret_values secrets = view->secrets;
+
+        /* An error quotes the request, and no agent. A mask in it would confirm a guess. */
+        if (!is_event && json_object_get(answer, "error")) {
+            view->secrets = (mu_secret_values){0};
+        }
         tree_clean(view, answer, &arena);
+        view->secrets = secrets;
         clean = json_dumps(answer, JSON_COMPACT);
     }
     mu_arena_done(&arena);
