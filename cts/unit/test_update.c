@@ -11,6 +11,7 @@
 #include "api/update_request.h"
 #include "base/text.h"
 #include "procedure/procedure_step.h"
+#include "procedure/update_review.h"
 #include "replica/apply.h"
 #include "replica/body.h"
 #include "replica/feature.h"
@@ -703,6 +704,93 @@ START_TEST(test_an_update_is_not_done_while_the_cluster_tolerates_less)
 }
 END_TEST
 
+START_TEST(test_a_node_is_probed_only_after_its_command_has_exited)
+{
+    static const char count[] = "fail-count-web#start_0"; /* A reprobe clears it. */
+
+    start("");
+    (void)mu_state_set_attribute(&state, &state.nodes[0], count, "1");
+    advance(62);
+    ck_assert_str_eq(summary(), "failed updating! pending pending 1");
+    if (_i > 0) {
+        update->nodes[1].phase = update->nodes[2].phase = MU_UPDATE_NODE_SKIPPED;
+        control(_i == 1 ? MU_UPDATE_SKIP : MU_UPDATE_ABORT);
+    }
+    ck_assert_ptr_nonnull(mu_state_get_attribute(&state.nodes[0], count));
+    finish(1);
+    ck_assert_ptr_null(mu_state_get_attribute(&state.nodes[0], count));
+}
+END_TEST
+
+START_TEST(test_no_command_starts_after_a_fencing_during_the_drain)
+{
+    drain_block();
+    fencing_add();
+    finish(0);
+    ck_assert_str_eq(summary(), "paused pending pending pending 1");
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "running updating pending pending 2");
+}
+END_TEST
+
+START_TEST(test_a_fencing_during_the_last_command_is_reported)
+{
+    start(", \"nodes\": [\"n1\"]");
+    fencing_add();
+    finish(0);
+    ck_assert_str_eq(summary(), "done done 1");
+    ck_assert_ptr_nonnull(strstr(mu_update_describe(update, &scratch), "had to be fenced"));
+}
+END_TEST
+
+START_TEST(test_the_tolerance_is_compared_again_after_a_wait)
+{
+    start("");
+    (void)mu_state_set_attribute(&state, &state.nodes[1], "maintenance", "on");
+    (void)mu_state_set_attribute(&state, &state.nodes[2], "maintenance", "on");
+    finish(0);
+    ck_assert(update->baseline.is_met);
+    state.jobs.update.baseline.tolerance += (uint32_t)_i;
+    (void)mu_state_set_attribute(&state, &state.nodes[1], "maintenance", "off");
+    (void)mu_state_set_attribute(&state, &state.nodes[2], "maintenance", "off");
+    advance(1);
+    control(MU_UPDATE_RESUME);
+    advance(15);
+    ck_assert_str_eq(summary(),
+                     _i == 0 ? "running done updating pending 2" : "paused done pending pending 1");
+}
+END_TEST
+
+START_TEST(test_a_resume_accepts_no_fencing_that_was_not_shown)
+{
+    start("");
+    if (_i == 1) {
+        control(MU_UPDATE_PAUSE);
+    } else if (_i == 2) {
+        finish(1);
+    }
+    fencing_add();
+    control(MU_UPDATE_RESUME);
+    if (_i < 2) {
+        finish(0);
+    }
+    ck_assert_str_eq(summary(),
+                     _i < 2 ? "paused done pending pending 1" : "failed draining! pending pending 1");
+}
+END_TEST
+
+START_TEST(test_a_resume_accepts_the_fencing_that_a_failure_names)
+{
+    start("");
+    fencing_add();
+    finish(1);
+    ck_assert_ptr_nonnull(strstr(update->nodes[0].reason, "had to be fenced"));
+    control(MU_UPDATE_RESUME);
+    finish(0);
+    ck_assert_str_eq(summary(), "running done updating pending 3");
+}
+END_TEST
+
 START_TEST(test_no_command_starts_after_a_forced_start)
 {
     start(", \"hold_ms\": 60000");
@@ -722,7 +810,9 @@ START_TEST(test_a_member_of_release_0_3_gets_only_what_it_can_read)
 
     finish(0);
     ck_assert_int_eq(procedure_send("start", "drain", 2), 0);
+    ck_assert_ptr_null(mu_update_review_find_warning(&state));
     state.members[1].feature_level = MU_FEATURE_PROCEDURE - 1;
+    ck_assert_ptr_nonnull(mu_update_review_find_warning(&state));
     mu_apply_procedures_downgrade(&(struct mu_apply){.state = &state, .scratch = &scratch});
     ck_assert_str_eq(summary(), "paused done pending pending 1");
     ck_assert_int_eq(commit(request), -EAGAIN);
@@ -781,6 +871,12 @@ main(void)
     tcase_add_test(tests, test_an_update_holds_between_nodes);
     tcase_add_test(tests, test_an_update_pauses_after_a_fencing);
     tcase_add_test(tests, test_an_update_is_not_done_while_the_cluster_tolerates_less);
+    tcase_add_loop_test(tests, test_a_node_is_probed_only_after_its_command_has_exited, 0, 3);
+    tcase_add_test(tests, test_no_command_starts_after_a_fencing_during_the_drain);
+    tcase_add_test(tests, test_a_fencing_during_the_last_command_is_reported);
+    tcase_add_loop_test(tests, test_the_tolerance_is_compared_again_after_a_wait, 0, 2);
+    tcase_add_loop_test(tests, test_a_resume_accepts_no_fencing_that_was_not_shown, 0, 3);
+    tcase_add_test(tests, test_a_resume_accepts_the_fencing_that_a_failure_names);
     tcase_add_test(tests, test_no_command_starts_after_a_forced_start);
     tcase_add_test(tests, test_a_member_of_release_0_3_gets_only_what_it_can_read);
     suite_add_tcase(suite, tests);

@@ -159,6 +159,8 @@ mu_update_describe(const struct mu_update *update, struct mu_arena *arena)
     }
     if (update->state == MU_UPDATE_PAUSED && update->baseline.is_violated) {
         mu_text_buffer_add(&text, "; %s", update->waiting);
+    } else if (update->state == MU_UPDATE_DONE && *update->waiting) {
+        mu_text_buffer_add(&text, "; meanwhile, %s", update->waiting);
     }
     return text.data;
 }

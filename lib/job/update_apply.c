@@ -132,14 +132,24 @@ timeouts_replace(const struct mu_job_work *work, struct mu_update_options *optio
     }
 }
 
-/* A user who continues accepts what has happened, but not what a node in progress has yet to do. */
+/* A user who continues accepts what has stopped the update, but not what has happened after the
+ * failure of a node, or what a node in progress has yet to do. */
 static void
 baseline_accept(const struct mu_job_work *work, struct mu_update *next)
 {
+    const struct mu_update *old = &work->jobs->update;
     struct mu_update_baseline *baseline = &next->baseline;
+    const bool is_accepted = baseline->is_violated && work->entry->action != MU_UPDATE_PAUSE;
 
-    if (baseline->since_ms != 0 && work->entry->action != MU_UPDATE_PAUSE) {
+    for (uint32_t i = 0; baseline->since_ms != 0 && i < old->nodes_count; i++) {
+        if (old->nodes[i].is_failed && old->nodes[i].since_ms > baseline->since_ms) {
+            baseline->since_ms = old->nodes[i].since_ms;
+        }
+    }
+    if (is_accepted) {
         baseline->since_ms = work->entry->wall_ms;
+    }
+    if (is_accepted || work->entry->action == MU_UPDATE_SKIP) {
         baseline->has_tolerance &= mu_update_has_active_node(next);
     }
     baseline->is_met = baseline->is_violated = false;

@@ -23,8 +23,31 @@ verdict_make(struct mu_arena *arena, const struct mu_procedure_input *input)
     return mu_verdict_make(arena, &audit, NULL);
 }
 
-static void
-update_pause(struct mu_update *next, const char *cause)
+const char *
+mu_update_review_find_warning(const struct mu_state *state)
+{
+    return mu_state_level(state) >= MU_FEATURE_PROCEDURE
+               ? NULL
+               : "the update will not stop for a fencing, a lower failure tolerance or a disarmed "
+                 "watchdog, because a node runs a version before 0.4; update one node at a time "
+                 "with --node, and check \"muster status\" after each";
+}
+
+const char *
+mu_update_review_find_incident(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    const int64_t since_ms = input->state->jobs.update.baseline.since_ms;
+    const char *fencing;
+
+    if (since_ms == 0) {
+        return NULL;
+    }
+    fencing = mu_procedure_find_fencing(arena, input->state, since_ms);
+    return fencing ? fencing : mu_update_return_find_failure(arena, input->snapshot, since_ms);
+}
+
+void
+mu_update_review_pause(struct mu_update *next, const char *cause)
 {
     next->state = MU_UPDATE_PAUSED;
     next->baseline.is_violated = true;
@@ -61,16 +84,15 @@ tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input
         baseline->has_tolerance = true;
         baseline->tolerance = verdict->tolerates;
     }
-    if (!verdict || verdict->tolerates >= baseline->tolerance) {
-        baseline->is_met = true;
-        next->changed_ms = wall_ms; /* The timeout of the next batch starts now. */
+    baseline->is_met = !verdict || verdict->tolerates >= baseline->tolerance;
+    if (baseline->is_met) {
         return;
     }
     next->waiting = mu_text_make(arena, "the cluster tolerated %u node failure%s before, and now %s",
                                  baseline->tolerance, baseline->tolerance == 1 ? "" : "s",
                                  verdict->text);
     if (wall_ms - next->changed_ms > hold_ms + next->options.wait_timeout_ms) {
-        update_pause(next, next->waiting);
+        mu_update_review_pause(next, next->waiting);
     }
 }
 
@@ -90,19 +112,31 @@ mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
     if (baseline->since_ms == 0) {
         baseline->since_ms = state->wall_ms;
     } else if (has_pending) {
-        failure = mu_procedure_find_fencing(arena, state, baseline->since_ms);
-        failure = failure ? failure
-                          : mu_update_return_find_failure(arena, input->snapshot, baseline->since_ms);
+        failure = mu_update_review_find_incident(arena, input);
     }
     if (failure) {
-        update_pause(next, failure);
+        mu_update_review_pause(next, failure);
     } else if (has_pending && state->wall_ms < hold_end_ms(next)) {
         mu_time_format(hold_end_ms(next), end);
         next->waiting = mu_text_make(arena, "the hold time (--hold) ends at %s", end);
     } else if (!baseline->is_met) {
         tolerance_compare(arena, input, next, has_pending ? next->options.hold_ms : 0);
+        if (baseline->is_met) {
+            next->changed_ms = state->wall_ms; /* The timeout of the next batch starts now. */
+        }
     } else {
         return true;
     }
+    return false;
+}
+
+bool
+mu_update_review_confirm(struct mu_arena *arena, const struct mu_procedure_input *input,
+                         struct mu_update *next)
+{
+    if (next->baseline.tolerance == 0 || !*input->state->jobs.update.waiting) {
+        return true;
+    }
+    tolerance_compare(arena, input, next, 0);
     return false;
 }

@@ -14,4 +14,19 @@
 bool mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
                       struct mu_update *next, bool has_pending);
 
+/* Returns true if a batch that is ready may start. After a wait, the tolerance is compared again
+ * instead, and the result is recorded in 'next'. */
+bool mu_update_review_confirm(struct mu_arena *arena, const struct mu_procedure_input *input,
+                              struct mu_update *next);
+
+/* Describes a fencing or a failed resource that no user has accepted, or returns null. */
+const char *mu_update_review_find_incident(struct mu_arena *arena,
+                                           const struct mu_procedure_input *input);
+
+/* Pauses 'next' until a user accepts 'cause'. */
+void mu_update_review_pause(struct mu_update *next, const char *cause);
+
+/* Returns a warning if the members of 'state' cannot review an update, or null. */
+const char *mu_update_review_find_warning(const struct mu_state *state);
+
 #endif /* MU_PROCEDURE_UPDATE_REVIEW_H */

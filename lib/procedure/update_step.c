@@ -145,6 +145,12 @@ is_intact(const struct stepping *work, const struct mu_update_node *node)
 static void
 node_fail(struct stepping *work, struct mu_update_node *node, const char *reason)
 {
+    /* A user who continues accepts this too, and so must see it. */
+    const char *incident = mu_update_review_find_incident(work->arena, work->input);
+
+    if (incident && !strstr(reason, incident)) {
+        reason = mu_text_make(work->arena, "%s; meanwhile, %s", reason, incident);
+    }
     node->is_failed = true;
     node->reason = mu_text_make(
         work->arena, "%s%.*s",
@@ -441,6 +447,27 @@ obstacles_await(struct stepping *work, const char *const *names, uint32_t count)
     return is_blocked;
 }
 
+/* Returns whether an incident during the drain has stopped the batch. */
+static bool
+drain_review(struct stepping *work, const struct mu_update_plan_input *list)
+{
+    const char *incident = mu_update_review_find_incident(work->arena, work->input);
+
+    for (uint32_t i = 0; incident && i < list->nodes_count; i++) {
+        struct mu_update_node *node = node_get(work, list->nodes[i]);
+
+        if (is_intact(work, node)) {
+            node->phase = MU_UPDATE_NODE_PENDING;
+        } else {
+            node_fail(work, node, incident);
+        }
+    }
+    if (incident && work->next.state != MU_UPDATE_FAILED) {
+        mu_update_review_pause(&work->next, incident);
+    }
+    return incident != NULL;
+}
+
 /* Starts the command of the DRAINING nodes, or the reboot of the UPDATED ones. */
 static void
 batch_launch(struct stepping *work, enum mu_update_phase phase)
@@ -455,6 +482,10 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
     /* A service that is down must not wait for an obstacle to pass. */
     if (check.state != MU_UPDATE_PLAN_FAILED &&
         obstacles_await(work, list.nodes, list.nodes_count)) {
+        return;
+    }
+    if (phase == MU_UPDATE_NODE_DRAINING && check.state == MU_UPDATE_PLAN_READY &&
+        drain_review(work, &list)) {
         return;
     }
     for (uint32_t i = 0; i < work->next.nodes_count; i++) {
@@ -630,7 +661,8 @@ batch_start(struct stepping *work)
     const char *obstacle = work->input->is_idle ? step.obstacle : BUSY;
     uint32_t batch = 0;
 
-    if (obstacles_await(work, step.nodes, step.nodes_count)) {
+    if (obstacles_await(work, step.nodes, step.nodes_count) ||
+        (!obstacle && !mu_update_review_confirm(work->arena, work->input, next))) {
         return;
     }
     for (uint32_t i = 0; i < next->nodes_count; i++) {
@@ -730,7 +762,10 @@ update_continue(struct stepping *work)
     if (has_pending) {
         batch_start(work);
     } else {
+        const char *incident = mu_update_review_find_incident(work->arena, work->input);
+
         work->next.state = MU_UPDATE_DONE;
+        work->next.waiting = incident ? incident : ""; /* Nothing is left to pause. */
     }
 }
 

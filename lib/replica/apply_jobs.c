@@ -17,6 +17,7 @@
 #include "replica/apply.h"
 #include "replica/feature.h"
 #include "replica/job_scene.h"
+#include "replica/job_trouble.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
 
@@ -335,17 +336,40 @@ leaving_release(struct mu_apply *apply)
 }
 
 /* Tells whether node 'index' has run its command, and has now failed or left standby before the
- * phase PROBING. */
+ * phase PROBING. While the command runs, its agents might be half-installed. */
 static bool
-misses_probes(const struct mu_update *old, const struct mu_update *update, uint32_t index)
+misses_probes(const struct mu_update *old, const struct mu_jobs *jobs, uint32_t index)
 {
+    const struct mu_update *update = &jobs->update;
     const struct mu_update_node *node = &update->nodes[index];
     const struct mu_update_node *before =
         old->id == update->id && index < old->nodes_count ? &old->nodes[index] : NULL;
 
     return before && before->job != 0 && mu_update_is_in_progress(before) &&
            before->phase < MU_UPDATE_NODE_PROBING &&
-           ((node->is_failed && !before->is_failed) || !mu_update_is_drained(update, node->name));
+           ((node->is_failed && !before->is_failed) || !mu_update_is_drained(update, node->name)) &&
+           !MU_ANY(run, jobs->runs, jobs->runs_count, run->job == before->job);
+}
+
+/* Returns the node on which 'entry' ends a command that no step of an update waits for, or null. */
+static struct mu_state_node *
+late_command_find_node(struct mu_state *state, const struct mu_job_entry *entry)
+{
+    const struct mu_update *update = &state->jobs.update;
+    const struct mu_job_run *run =
+        entry->type == MU_JOB_ENTRY_END ? mu_job_table_find_run(&state->jobs, entry->number) : NULL;
+    bool is_late;
+
+    if (!run) {
+        return NULL;
+    }
+    is_late = mu_update_is_command(update, run->job)
+                  ? MU_ANY(node, update->nodes, update->nodes_count,
+                           node->job == run->job && node->is_failed)
+                  : mu_job_trouble_is_abandoned(&state->jobs, run);
+    return is_late && mu_state_level(state) >= MU_FEATURE_PROCEDURE
+               ? mu_state_get_node(state, run->node_id)
+               : NULL;
 }
 
 /* The command of an update can start a clustered service, as a package's script does. A node that
@@ -363,7 +387,7 @@ update_reprobe(struct mu_apply *apply, const struct mu_update *old)
                                 (node->must_reprobe || update->options.reboot.size == 0);
 
         if (machine && (is_probing || (machine->state == MU_NODE_STATE_ACTIVE &&
-                                       misses_probes(old, update, i) &&
+                                       misses_probes(old, &apply->state->jobs, i) &&
                                        mu_state_level(apply->state) >= MU_FEATURE_PROCEDURE))) {
             mu_apply_node_refresh(apply, machine);
         }
@@ -414,9 +438,13 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     }
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         const struct mu_job_entry *entry = &batch.body.entries[i];
+        struct mu_state_node *unprobed = late_command_find_node(state, entry);
         struct mu_job_answer answer = mu_job_table_apply(
             &state->jobs, state->arena, apply->scratch, batch.epoch, entry);
 
+        if (unprobed && unprobed->state == MU_NODE_STATE_ACTIVE && answer.error == 0) {
+            mu_apply_node_refresh(apply, unprobed);
+        }
         entry_answer(apply, entry, &answer);
         mu_job_finishes_join(&finishes, answer.finished);
     }

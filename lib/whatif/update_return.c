@@ -97,8 +97,14 @@ mu_update_return_find_failure(struct mu_arena *arena, const struct mu_snapshot *
     const char *text = NULL;
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
-        for (uint32_t k = 0; !text && k < status->nodes[i].resources_count; k++) {
-            text = failure_describe(&now, i, &status->nodes[i].resources[k], since_ms);
+        const struct mu_status_node *node = &status->nodes[i];
+        const char *mark = mu_pair_find(node->attributes, node->attributes_count, MU_UPDATE_MARK);
+
+        if (mark && strcmp(mark, MU_UPDATE_MARK_DRAINED) == 0) {
+            continue; /* The update clears its failures, and probes it. */
+        }
+        for (uint32_t k = 0; !text && k < node->resources_count; k++) {
+            text = failure_describe(&now, i, &node->resources[k], since_ms);
         }
     }
     return text;

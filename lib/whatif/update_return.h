@@ -22,7 +22,8 @@ mu_update_return_function mu_update_return_check_probes;
  * have caught up. */
 mu_update_return_function mu_update_return_check;
 
-/* Describes a failure of a resource on any node after the wall clock 'since_ms', or returns null. */
+/* Describes a failure of a resource after the wall clock 'since_ms' on any node that is not
+ * drained, or returns null. */
 const char *mu_update_return_find_failure(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                           int64_t since_ms);
 

@@ -8,6 +8,7 @@
 #include "api/job_request.h"
 #include "api/update_request.h"
 #include "model/names.h"
+#include "procedure/update_review.h"
 #include "procedure/update_step.h"
 #include "replica/state_dump.h"
 #include "show/hazard.h"
@@ -249,6 +250,9 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
     }
     if (!tool->is_quiet && !tool->is_json && json_array_size(json_object_get(status, "resources")) > 0) {
         risks_warn(tool);
+    }
+    if (mu_update_review_find_warning(state)) {
+        mu_tool_warn(tool, "%s", mu_update_review_find_warning(state));
     }
     mu_drain_role_warn_mixed(tool, true);
     input.facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
