@@ -394,14 +394,14 @@ property enable-acl=true
         self.lab.wait(lambda: "drained in" in self.lab.shell("node1", "cat /run/drain"), "the drain ends")
         self.good("node", "online", "node2", "--wait")
 
-    def test_a_failure_stops_a_drain_and_a_removal(self):
+    def test_a_failure_stops_a_removal_but_not_a_drain(self):
         self.lab.run("remote1", "mkdir", "/run/only-here")
         self.good("configure", "load", "update", "-", "--wait", text=(
             "primitive picky ocf:heartbeat:Dummy params state=/run/only-here/state\n"
             "location picky-home picky 100: remote1\n"))
         for words in ["node", "drain"], ["cluster", "remove", "--move"]:
             done = self.tool(*words, "remote1")
-            self.assertEqual(done.returncode, 1)
+            self.assertEqual(done.returncode, int("remove" in words), done.stderr)
             self.assertIn("a resource has failed on node", done.stderr)
             self.settle()
             self.good("node", "drain", "remote1")

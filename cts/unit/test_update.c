@@ -10,6 +10,7 @@
 #include "api/procedure_request.h"
 #include "api/update_request.h"
 #include "base/text.h"
+#include "procedure/procedure_inspect.h"
 #include "procedure/procedure_step.h"
 #include "procedure/update_review.h"
 #include "replica/apply.h"
@@ -579,7 +580,7 @@ START_TEST(test_a_drain_lasts_until_its_tasks_are_gone)
 }
 END_TEST
 
-START_TEST(test_a_drain_stops_after_an_incident)
+START_TEST(test_a_drain_outlasts_an_incident)
 {
     start("");
     state.jobs.update = (struct mu_update){0};
@@ -593,7 +594,21 @@ START_TEST(test_a_drain_stops_after_an_incident)
         state.nodes[2].since_ms = ++state.wall_ms;
     }
     advance(1);
-    ck_assert_str_eq(current_kind(), _i < 2 ? "none" : "drain");
+    ck_assert_int_eq(mu_procedure_find_incident(&scratch, &state, "n1", 1000) != NULL, _i < 2);
+    ck_assert_str_eq(current_kind(), "drain");
+}
+END_TEST
+
+START_TEST(test_an_ignored_failure_is_no_incident)
+{
+    const struct mu_state_history key = {
+        .node_id = 2, .op = {"a", "monitor", _i == 0 ? 10000 : 20000}, .slot = MU_SLOT_FAILURE};
+
+    configure("<primitive id='a' class='ocf' provider='heartbeat' type='Dummy'><operations>"
+              "<op id='m' name='monitor' interval='10s' on-fail='ignore'/>"
+              "<op id='n' name='monitor' interval='20s'/></operations></primitive>");
+    mu_state_put_history(&state, &key)->changed_ms = state.wall_ms;
+    ck_assert_int_eq(mu_procedure_find_incident(&scratch, &state, "n1", 0) != NULL, _i);
 }
 END_TEST
 
@@ -863,7 +878,8 @@ main(void)
     tcase_add_loop_test(tests, test_only_one_procedure_runs_and_it_expires, 0, 4);
     tcase_add_test(tests, test_a_new_procedure_voids_a_step_under_way);
     tcase_add_test(tests, test_a_removal_contains_its_drain_and_stops_after_a_fencing);
-    tcase_add_loop_test(tests, test_a_drain_stops_after_an_incident, 0, 3);
+    tcase_add_loop_test(tests, test_a_drain_outlasts_an_incident, 0, 3);
+    tcase_add_loop_test(tests, test_an_ignored_failure_is_no_incident, 0, 2);
     tcase_add_test(tests, test_a_drain_lasts_until_its_tasks_are_gone);
     tcase_add_loop_test(tests, test_a_move_is_remembered_by_its_record_and_not_by_a_message, 0, 3);
     tcase_add_loop_test(tests, test_a_fencing_without_a_reset_does_not_repeat_the_command, 0, 2);

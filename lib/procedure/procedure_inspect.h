@@ -31,7 +31,7 @@ const struct mu_procedure_work *mu_procedure_list_work(struct mu_arena *arena,
 const char *mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state,
                                       int64_t since_ms);
 
-/* Describes what has happened after the wall clock 'since_ms' that stops the emptying of the node
+/* Describes what has happened after the wall clock 'since_ms' that stops the removal of the node
  * 'name': a fencing, the loss of another voter, or a failed resource on another node. Returns null
  * if there is nothing. Costs no plan, and names no resource, which ACLs might hide. */
 const char *mu_procedure_find_incident(struct mu_arena *arena, const struct mu_state *state,

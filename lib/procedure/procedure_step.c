@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "procedure/procedure_step.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "procedure/balance_step.h"
 #include "procedure/drill_override.h"
 #include "procedure/drill_step.h"
-#include "procedure/procedure_inspect.h"
 #include "procedure/update_step.h"
 #include "replica/apply.h"
 #include "replica/job_scene.h"
@@ -13,7 +13,6 @@
 
 enum {
     POLL_MS = 1000,
-    START_LAG_MS = 2000,     /* The recorded start is the time of the last TICK. */
     CLIENT_GRACE_MS = 30000, /* For a client to make its first change. */
 };
 
@@ -37,22 +36,29 @@ is_client_late(const struct mu_state *state)
     return state->wall_ms - state->jobs.procedures.current.started_ms > CLIENT_GRACE_MS;
 }
 
-/* A resource that is still on the node of an idle cluster will not move. */
+/* A resource that is still on the node of an idle cluster will not move. Tasks count as in
+ * mu_procedure_list_work(). */
+static bool
+is_busy(const struct mu_procedure_input *input, const struct mu_state_node *node)
+{
+    const struct mu_jobs *jobs = &input->state->jobs;
+
+    return !input->is_idle ||
+           MU_ANY(run, jobs->runs, jobs->runs_count,
+                  run->node_id == node->id && !mu_update_is_command(&jobs->update, run->job));
+}
+
+/* An incident does not end the standby, so it does not end the drain. */
 static struct mu_procedure_step
 drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
     const struct mu_state *state = input->state;
     const struct mu_state_node *node =
         mu_state_find_node_by_name(state, state->jobs.procedures.current.node);
-    bool is_over = !node || node->state != MU_NODE_STATE_ACTIVE ||
-                   mu_procedure_find_incident(arena, state, node->name,
-                                              state->jobs.procedures.current.started_ms + START_LAG_MS);
+    const bool is_over =
+        !node || node->state != MU_NODE_STATE_ACTIVE ||
+        (mu_safety_is_said_of(state, node, "standby") ? !is_busy(input, node) : is_client_late(state));
 
-    if (!is_over) {
-        is_over = mu_safety_is_said_of(state, node, "standby")
-                      ? input->is_idle && !mu_safety_has_runs(state, node->id)
-                      : is_client_late(state);
-    }
     return is_over ? end_make(arena, input, MU_PROCEDURE_FINISH) : (struct mu_procedure_step){0};
 }
 

@@ -16,9 +16,8 @@ is_op(const struct mu_state_history *row, const char *op_name)
     return strcmp(row->op.name, op_name) == 0;
 }
 
-/* The operator has said that this failure is to count as a success. */
-static bool
-is_ignored(const struct mu_state *state, const struct mu_state_history *row)
+bool
+mu_evidence_is_ignored(const struct mu_state *state, const struct mu_state_history *row)
 {
     struct mu_params_context context = {
         .config = state->config,
@@ -32,7 +31,7 @@ is_ignored(const struct mu_state *state, const struct mu_state_history *row)
     }
     mu_arena_init(&arena, PARAMS_SIZE_MAX);
     context.node = mu_state_node_status(state, row->node_id, &arena);
-    mu_params_resolve_values(&arena, &context, row->op.name, 0, &params);
+    mu_params_resolve_values(&arena, &context, row->op.name, row->op.interval_ms, &params);
     mu_arena_done(&arena);
     return params.on_fail == MU_ON_FAIL_IGNORE;
 }
@@ -60,7 +59,7 @@ mu_evidence_hold(const struct mu_state *state, const struct mu_state_history *ro
         return is_op(row, "monitor") ? MU_HOLD_UNKNOWN : MU_HOLD_YES;
     }
     if (is_op(row, "stop")) {
-        return has_succeeded(row) || (!row->was_promoted && is_ignored(state, row))
+        return has_succeeded(row) || (!row->was_promoted && mu_evidence_is_ignored(state, row))
                    ? MU_HOLD_NO
                    : MU_HOLD_YES;
     }

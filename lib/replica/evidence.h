@@ -31,6 +31,9 @@ bool mu_evidence_may_be_promoted(const struct mu_state *state,
  * as the newest operation, and may still block its resource. */
 bool mu_evidence_is_failure(const struct mu_state_history *row);
 
+/* Tells whether on-fail=ignore applies to a failure in a row of any slot. */
+bool mu_evidence_is_ignored(const struct mu_state *state, const struct mu_state_history *row);
+
 /* Marks a row as a presumption that no agent has confirmed; tells whether it is one. */
 void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row);
 bool mu_evidence_is_presumed(const struct mu_state *state,

@@ -116,15 +116,25 @@ message_make(struct mu_tool *tool, const char *name)
     return mu_setup_message(tool, mu_text_make(&tool->arena, "muster cluster remove %s", name));
 }
 
+/* Starts or renews the removal. Returns why it must stop, with the remedy, or null. */
+static const char *
+refusal_find(struct mu_tool *tool, struct mu_admission *admission)
+{
+    const char *conflict = mu_admission_request(tool, admission);
+    const char *cause = conflict || tool->is_forced ? conflict : mu_admission_review(tool, admission);
+
+    return cause ? mu_text_make(&tool->arena,
+                                "cannot remove node \"%s\": %s; check \"muster status\", and try "
+                                "again later%s", admission->node, cause, conflict ? "" : ", or use --force")
+                 : NULL;
+}
+
 static int
 removal_admit(struct mu_tool *tool, struct mu_admission *admission)
 {
-    const char *refusal = mu_admission_request(tool, admission);
+    const char *refusal = refusal_find(tool, admission);
 
-    refusal = refusal ? refusal : mu_admission_review(tool, admission);
-    return refusal ? mu_tool_fail(tool, "cannot remove node \"%s\": %s; check \"muster status\", and "
-                                        "try again later", admission->node, refusal)
-                   : MU_TOOL_OK;
+    return refusal ? mu_tool_fail(tool, "%s", refusal) : MU_TOOL_OK;
 }
 
 /* The renewal stops the removal after an incident during the drain. */
@@ -174,11 +184,10 @@ static int
 node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
 {
     struct removal *removal = context;
-    const char *incident = mu_admission_review(tool, &removal->admission);
+    const char *refusal = removal->is_online ? refusal_find(tool, &removal->admission) : NULL;
 
-    if (incident) {
-        mu_errbuf_set(err, "cannot remove node \"%s\": %s; check \"muster status\", and try again",
-                      removal->name, incident);
+    if (refusal) {
+        mu_errbuf_set(err, "%s", refusal);
         return -ECANCELED;
     }
     if (!removal->is_online) {

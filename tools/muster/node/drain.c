@@ -26,9 +26,8 @@ struct drain {
     int64_t tasks_count;
     struct mu_tool *tool;
     struct mu_admission admission;
-    int64_t deadline_ms;  /* Wall clock. */
     const char *conflict; /* The procedure that the drain waits for, or null. */
-    const char *incident; /* What has stopped the drain, or null. */
+    const char *incident; /* The first unplanned event during the drain, or null. */
 };
 
 static int
@@ -130,9 +129,12 @@ is_enough(const json_t *status, void *context)
     }
     drain->tasks_count = tasks_count;
     drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
-    drain->incident = mu_admission_review(drain->tool, &drain->admission);
-    if (drain->incident) {
-        return true;
+    if (!drain->incident) {
+        drain->incident = mu_admission_review(drain->tool, &drain->admission);
+        if (drain->incident) {
+            mu_tool_warn(drain->tool, "during the drain: %s; check \"muster status\" before you work "
+                                      "on node \"%s\"", drain->incident, drain->node);
+        }
     }
     return mu_field_is_true(node, "standby") && tasks_count == 0 &&
            (is_idle || (drain->is_empty && has_settled(drain, status)));
@@ -147,7 +149,6 @@ is_admitted(const json_t *status, void *context)
     const bool was_waiting = drain->conflict != NULL;
 
     drain->admission.node = mu_arena_strdup(&drain->tool->arena, mu_field_text(node, "name"));
-    drain->admission.duration_ms = drain->deadline_ms - mu_tool_now_ms();
     drain->conflict =
         mu_field_is_true(node, "online") ? mu_admission_request(drain->tool, &drain->admission) : NULL;
     if (drain->conflict && !was_waiting) {
@@ -238,13 +239,6 @@ report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
                                          "empty", drain->is_empty ? 1 : 0,
                                          "resources", resources));
     json_decref(resources);
-    if (drain->incident) {
-        return mu_tool_fail(tool,
-                            "the drain of node \"%s\" was stopped: %s; the node stays in standby; "
-                            "check \"muster status\", then repeat the drain or run \"muster node "
-                            "drain %s --undo\"",
-                            drain->node, drain->incident, drain->node);
-    }
     if (drain->is_empty) {
         mu_tool_say(tool,
                     "%s drained in %s; to bring it back, run \"muster "
@@ -270,7 +264,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct drain drain = {.tool = tool, .admission.kind = MU_PROCEDURE_DRAIN};
     int64_t wait_ms = mu_arguments_number(tool, "--deadline", DEADLINE_MS);
-    int64_t began_ms = mu_tool_now_ms();
+    int64_t began_ms;
     json_t *before = NULL;
     json_t *after = NULL;
     bool is_done;
@@ -292,7 +286,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     if (code || tool->is_dry_run) {
         return code ? code : set_standby(tool, drain.node);
     }
-    drain.deadline_ms = began_ms + wait_ms;
+    drain.admission.duration_ms = wait_ms;
     code = mu_live_wait(tool, wait_ms, is_admitted, &drain, &before, &is_done);
     if (!code && !is_done) {
         code = mu_tool_fail(tool, "cannot drain node \"%s\": %s; try again later, or run \"muster "
@@ -303,13 +297,14 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
         code = mu_error_no_node(tool, drain.node);
     }
     drain.before = before;
+    began_ms = mu_tool_now_ms();
     if (!code) {
         (void)mu_admission_review(tool, &drain.admission);
         mu_drain_role_mark_all(tool, drain.node, before);
         code = set_standby(tool, drain.node);
     }
     if (!code) {
-        code = mu_live_wait(tool, drain.admission.duration_ms, is_enough, &drain, &after, &is_done);
+        code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);
     }
     mu_admission_release(tool, &drain.admission, MU_PROCEDURE_FINISH);
     if (!code) {
