@@ -612,6 +612,61 @@ START_TEST(test_an_ignored_failure_is_no_incident)
 }
 END_TEST
 
+START_TEST(test_a_backward_clock_step_ends_a_procedure)
+{
+    advance(1440);
+    ck_assert_int_eq(procedure_send("start", kinds[_i], 2), 0);
+    state.wall_ms -= 5000;
+    ck_assert_str_eq(current_kind(), kinds[_i]);
+    state.wall_ms = 1000;
+    advance(0);
+    ck_assert(!mu_procedure_is_open(&state));
+}
+END_TEST
+
+START_TEST(test_an_abandoned_removal_ends_soon_after_its_drain)
+{
+    const struct mu_procedure_request request = {
+        .kind = MU_PROCEDURE_REMOVAL, .owner = 1, .node = "n1", .duration_ms = MU_PROCEDURE_REMOVAL_MS};
+
+    start("");
+    state.jobs.update = (struct mu_update){0};
+    ck_assert_int_eq(commit(mu_procedure_make_entry(request, &scratch)), 0);
+    (void)mu_state_set_attribute(&state, &state.nodes[0], "standby", "on");
+    for (unsigned i = 0; i < 5; i++) {
+        advance(1);
+    }
+    finish(0);
+    ck_assert_str_eq(current_kind(), "removal");
+    advance(1);
+    advance(1);
+    ck_assert_str_eq(current_kind(), "none");
+}
+END_TEST
+
+START_TEST(test_an_expired_drill_ends_with_an_outcome)
+{
+    const struct mu_drill_progress *progress = &state.jobs.procedures.drill.progress;
+    const struct mu_procedure_request request = {
+        .kind = MU_PROCEDURE_DRILL,
+        .owner = 1,
+        .node = "n1",
+        .duration_ms = 90000,
+        .drill = {.owner = 1, .method = MU_DRILL_STANDBY, .origin = "n1", .timeout_ms = 60000}};
+
+    advance(1440);
+    ck_assert_int_eq(commit(mu_procedure_make_entry(request, &scratch)), 0);
+    ck_assert_int_eq(commit(step_make()), 0);
+    state.wall_ms += _i == 0 ? 3600000 : -3600000;
+    ck_assert_int_eq(commit(step_make()), 0);
+    ck_assert_int_eq(progress->stage, MU_DRILL_RELEASING);
+    ck_assert_int_eq(progress->outcomes[MU_DRILL_LEAVING].cause, MU_DRILL_CAUSE_TIMEOUT);
+    advance(0);
+    ck_assert_int_eq(progress->stage, MU_DRILL_DONE);
+    ck_assert(!mu_procedure_is_open(&state));
+}
+END_TEST
+
 START_TEST(test_a_move_is_remembered_by_its_record_and_not_by_a_message)
 {
     struct mu_revision revision = {.config_epoch = state.config_epoch + 1,
@@ -880,6 +935,9 @@ main(void)
     tcase_add_test(tests, test_a_removal_contains_its_drain_and_stops_after_a_fencing);
     tcase_add_loop_test(tests, test_a_drain_outlasts_an_incident, 0, 3);
     tcase_add_loop_test(tests, test_an_ignored_failure_is_no_incident, 0, 2);
+    tcase_add_loop_test(tests, test_a_backward_clock_step_ends_a_procedure, 0, 4);
+    tcase_add_test(tests, test_an_abandoned_removal_ends_soon_after_its_drain);
+    tcase_add_loop_test(tests, test_an_expired_drill_ends_with_an_outcome, 0, 2);
     tcase_add_test(tests, test_a_drain_lasts_until_its_tasks_are_gone);
     tcase_add_loop_test(tests, test_a_move_is_remembered_by_its_record_and_not_by_a_message, 0, 3);
     tcase_add_loop_test(tests, test_a_fencing_without_a_reset_does_not_repeat_the_command, 0, 2);

@@ -8,10 +8,13 @@
 #include "base/text.h"
 #include "job/job_private.h"
 
-static bool
-is_current(const struct mu_procedure *procedure, int64_t wall_ms)
+enum { CLOCK_SKEW_MS = 60000 }; /* Between two coordinators. */
+
+bool
+mu_procedure_is_current(const struct mu_procedure *procedure, int64_t wall_ms)
 {
-    return procedure->kind != MU_PROCEDURE_NONE && wall_ms < procedure->until_ms;
+    return procedure->kind != MU_PROCEDURE_NONE && wall_ms < procedure->until_ms &&
+           wall_ms + CLOCK_SKEW_MS >= procedure->started_ms;
 }
 
 struct mu_procedure
@@ -19,7 +22,7 @@ mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms)
 {
     const struct mu_update *update = &jobs->update;
 
-    if (is_current(&jobs->procedures.current, wall_ms)) {
+    if (mu_procedure_is_current(&jobs->procedures.current, wall_ms)) {
         return jobs->procedures.current;
     }
     if (mu_update_is_open(update) && update->started_ms != 0) {
@@ -168,7 +171,7 @@ mu_procedure_has_drill(const struct mu_procedures *record)
 }
 
 /* Applies a request of the owner of the stored drill, or a step. A drill in progress ends only by
- * its steps or its expiry, so that it removes its overrides. */
+ * its steps, so that it removes its overrides. */
 static struct mu_job_answer
 drill_apply(const struct mu_job_work *work, const struct mu_procedure_request *request)
 {
@@ -181,6 +184,10 @@ drill_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
             request->drill.progress.serial != progress->serial + 1) {
             return mu_job_refuse(work, -ESTALE, "the live drill has changed since this step");
         }
+        if (!mu_procedure_is_current(&record->current, work->entry->wall_ms) &&
+            record->current.started_ms > work->entry->wall_ms) {
+            record->current.started_ms = work->entry->wall_ms;
+        }
         record->drill = request->drill;
         record->current.until_ms = work->entry->wall_ms + request->duration_ms;
     } else if (is_open && request->action == MU_PROCEDURE_CANCEL) {
@@ -189,8 +196,7 @@ drill_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
     } else if (!is_open && request->action == MU_PROCEDURE_FINISH) {
         record->drill = (struct mu_drill_record){0};
     }
-    if (is_open &&
-        (progress->stage == MU_DRILL_DONE || !is_current(&record->current, work->entry->wall_ms))) {
+    if (is_open && progress->stage == MU_DRILL_DONE) {
         record->current = (struct mu_procedure){0};
     }
     return mu_job_done();

@@ -32,6 +32,7 @@ enum mu_procedure_kind {
 enum {
     MU_PROCEDURE_OWNER_CLUSTER = 0,
     MU_PROCEDURE_BALANCE_MS = 600000, /* The duration of MU_PROCEDURE_BALANCE. */
+    MU_PROCEDURE_REMOVAL_MS = 120000, /* The lifetime of a removal, which is renewed. */
 };
 
 struct mu_procedure {
@@ -75,6 +76,9 @@ struct mu_procedure_request {
     struct mu_procedure_change change; /* For the start of MU_PROCEDURE_BALANCE. */
     struct mu_drill_record drill;      /* For the start of MU_PROCEDURE_DRILL, and for each step. */
 };
+
+/* Tells whether 'procedure' has not expired. A clock step to before its start also expires it. */
+bool mu_procedure_is_current(const struct mu_procedure *procedure, int64_t wall_ms);
 
 /* Tells whether the current procedure is a live drill that the cluster directs. */
 bool mu_procedure_has_drill(const struct mu_procedures *record);

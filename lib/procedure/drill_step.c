@@ -341,7 +341,8 @@ stage_end(const struct stepping *work, struct mu_drill_outcome outcome)
     struct mu_drill_progress *progress = work->progress;
     const enum mu_drill_stage stage = progress->stage;
     const bool may_return = stage == MU_DRILL_LEAVING && !progress->is_aborted &&
-                            !work->has_removal && outcome.wait != MU_DRILL_WAIT_FENCING;
+                            !work->has_removal && !work->input->is_expired &&
+                            outcome.wait != MU_DRILL_WAIT_FENCING;
 
     drill->services =
         mu_arena_copy(work->arena, drill->services, drill->services_count * sizeof(*drill->services));
@@ -452,6 +453,13 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
     if (drill->progress.stage == MU_DRILL_PLANNED) {
         drill->progress.call_id = calls_find(&work, NULL).any;
         drill->progress.members_count = members_count(&work);
+    }
+    if (input->is_expired) {
+        return drill->progress.stage < MU_DRILL_RELEASING
+                   ? stage_end(&work, (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_TIMEOUT})
+                   : overrides_renew(&work);
+    }
+    if (drill->progress.stage == MU_DRILL_PLANNED) {
         return stage_end(&work, (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_COMPLETED});
     }
     return drill->progress.stage == MU_DRILL_DONE ? MU_DRILL_STEP_WAIT : stage_advance(&work);

@@ -14,6 +14,7 @@
 enum {
     POLL_MS = 1000,
     CLIENT_GRACE_MS = 30000, /* For a client to make its first change. */
+    RENEWALS_MS = 600000,    /* How long the cluster renews a removal. */
 };
 
 typedef struct mu_procedure_step step_function(struct mu_arena *arena,
@@ -62,12 +63,29 @@ drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     return is_over ? end_make(arena, input, MU_PROCEDURE_FINISH) : (struct mu_procedure_step){0};
 }
 
+/* The cluster renews a removal while its client waits for the node, so that the lifetime can be
+ * short in case the client is killed. */
 static struct mu_procedure_step
 removal_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
-    return mu_state_find_node_by_name(input->state, input->state->jobs.procedures.current.node)
-               ? (struct mu_procedure_step){0}
-               : end_make(arena, input, MU_PROCEDURE_FINISH);
+    const struct mu_state *state = input->state;
+    const struct mu_procedure *current = &state->jobs.procedures.current;
+    const struct mu_state_node *node = mu_state_find_node_by_name(state, current->node);
+    const struct mu_procedure_request renewal = {.kind = current->kind,
+                                                 .owner = current->owner,
+                                                 .node = current->node,
+                                                 .duration_ms = MU_PROCEDURE_REMOVAL_MS};
+
+    if (!node) {
+        return end_make(arena, input, MU_PROCEDURE_FINISH);
+    }
+    if (current->until_ms - state->wall_ms <= MU_PROCEDURE_REMOVAL_MS / 2 &&
+        state->wall_ms - current->started_ms < RENEWALS_MS &&
+        (node->state == MU_NODE_STATE_LEAVING ||
+         (mu_safety_is_said_of(state, node, "standby") && is_busy(input, node)))) {
+        return (struct mu_procedure_step){.entry = mu_procedure_make_entry(renewal, arena)};
+    }
+    return (struct mu_procedure_step){0};
 }
 
 static struct mu_procedure_step
@@ -131,7 +149,10 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const struct mu_state *state = input->state;
     const struct mu_procedures *record = &state->jobs.procedures;
     const struct mu_state_node *origin = mu_state_find_node_by_name(state, record->drill.origin);
-    struct mu_drill_step_input facts = {.snapshot = input->snapshot, .is_idle = input->is_idle};
+    struct mu_drill_step_input facts = {
+        .snapshot = input->snapshot,
+        .is_idle = input->is_idle,
+        .is_expired = !mu_procedure_is_current(&record->current, state->wall_ms)};
     struct mu_procedure_request next = {.kind = MU_PROCEDURE_DRILL,
                                         .owner = record->drill.owner,
                                         .duration_ms = mu_drill_step_duration_ms(&record->drill),
@@ -187,7 +208,8 @@ function_find(const struct mu_procedure_input *input)
         mu_job_scene_has_entry(state, MU_JOB_ENTRY_PROCEDURE, 0)) {
         return NULL;
     }
-    if (current->kind != MU_PROCEDURE_NONE && state->wall_ms >= current->until_ms) {
+    if (current->kind != MU_PROCEDURE_NONE && !has_drill &&
+        !mu_procedure_is_current(current, state->wall_ms)) {
         return expiry_step;
     }
     return has_drill ? drill_step : functions[current->kind];

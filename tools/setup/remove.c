@@ -315,7 +315,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
         code = node_check(tool, status, argv[0], removal.is_moving);
     }
     removal.admission = (struct mu_admission){
-        .kind = MU_PROCEDURE_REMOVAL, .node = argv[0], .duration_ms = LEAVE_MS + RELOAD_MS};
+        .kind = MU_PROCEDURE_REMOVAL, .node = argv[0], .duration_ms = MU_PROCEDURE_REMOVAL_MS};
     removal.is_online = mu_field_is_true(mu_live_node(status, argv[0]), "online");
     removal.is_moving |= mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0;
     if (!code && removal.is_online) {

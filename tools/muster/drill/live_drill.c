@@ -387,7 +387,13 @@ drill_poll(struct mu_live_drill *drill)
             record_take(drill, *stored, &scratch.arena);
         }
         drill->is_stored = true;
-        if (is_interrupted && !stored->progress.is_aborted) {
+        if (stored->progress.stage != MU_DRILL_DONE && !mu_procedure_has_drill(&state->jobs.procedures)) {
+            struct mu_drill_record expired = *stored; /* Another procedure has replaced it. */
+
+            expired.progress.outcomes[stored->progress.stage].cause = MU_DRILL_CAUSE_TIMEOUT;
+            expired.progress.stage = MU_DRILL_DONE;
+            record_take(drill, expired, &scratch.arena);
+        } else if (is_interrupted && !stored->progress.is_aborted) {
             struct mu_admission admission = drill->admission;
 
             mu_admission_release(&scratch, &admission, MU_PROCEDURE_CANCEL);

@@ -42,6 +42,7 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
         [MU_DRILL_RETURNING] = "has not returned",
         [MU_DRILL_RELEASING] = "has not stayed on its original node"};
     static const char *const causes[MU_DRILL_CAUSE_NO_FENCING + 1] = {
+        [MU_DRILL_CAUSE_TIMEOUT] = "the drill has expired, and moves no resource back; run \"muster history\"",
         [MU_DRILL_CAUSE_NODE_LOST] = "a node was lost during the drill; run \"muster history\"",
         [MU_DRILL_CAUSE_CHANGED] = "another change has overruled the drill; run \"muster revisions\"",
         [MU_DRILL_CAUSE_REFUSED] = "cannot change the drill's overrides, which expire; run \"muster status\""};
