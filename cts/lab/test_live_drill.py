@@ -294,6 +294,7 @@ location fussy-not-remote fussies -inf: remote1
     def test_abort(self):
         self.assertIn("directs no live drill", self.tool("drill", "--abort").stderr)
         with self.held_drill("node1", "web"):
+            self.assertIn("a live drill is in progress", self.tool("status").stdout)
             self.assertIn("would abort", self.done("drill", "--abort", "--dry-run").stderr)
             self.lab.muster("node3", "drill", "--abort")
         self.assertEqual(self.saved()["verdict"], "interrupted")

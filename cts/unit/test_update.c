@@ -667,6 +667,17 @@ START_TEST(test_an_expired_drill_ends_with_an_outcome)
 }
 END_TEST
 
+START_TEST(test_a_drain_is_not_ended_through_another_node)
+{
+    const struct mu_procedure_request request = {
+        .action = MU_PROCEDURE_FINISH, .kind = MU_PROCEDURE_DRAIN, .owner = 2, .node = "n3"};
+
+    ck_assert_int_eq(procedure_send("start", "drain", 2), 0);
+    ck_assert_int_eq(commit(mu_procedure_make_entry(request, &scratch)), 0);
+    ck_assert_str_eq(current_kind(), "drain");
+}
+END_TEST
+
 START_TEST(test_a_move_is_remembered_by_its_record_and_not_by_a_message)
 {
     struct mu_revision revision = {.config_epoch = state.config_epoch + 1,
@@ -938,6 +949,7 @@ main(void)
     tcase_add_loop_test(tests, test_a_backward_clock_step_ends_a_procedure, 0, 4);
     tcase_add_test(tests, test_an_abandoned_removal_ends_soon_after_its_drain);
     tcase_add_loop_test(tests, test_an_expired_drill_ends_with_an_outcome, 0, 2);
+    tcase_add_test(tests, test_a_drain_is_not_ended_through_another_node);
     tcase_add_test(tests, test_a_drain_lasts_until_its_tasks_are_gone);
     tcase_add_loop_test(tests, test_a_move_is_remembered_by_its_record_and_not_by_a_message, 0, 3);
     tcase_add_loop_test(tests, test_a_fencing_without_a_reset_does_not_repeat_the_command, 0, 2);

@@ -11,7 +11,7 @@
 #include "replica/job_scene.h"
 #include "show/balance.h"
 
-enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10, REMOVAL_MS_MAX = 3600000 };
+enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10 };
 enum { DRILL_SIZE_MAX = 256 << 10 };
 
 static const char DIGITS[] = "0123456789abcdef";
@@ -126,16 +126,13 @@ incident_check(const struct mu_state *state, const char *node, int64_t since_ms,
     return incident ? -ECANCELED : 0;
 }
 
-/* A record makes other work wait, so it needs the right to make the change that it announces.
- * Unlike a drain, a removal that its client abandons lasts until it expires. */
+/* A record makes other work wait, so it needs the right to make the change that it announces. */
 static bool
 may_record(const struct mu_acl_view *view, const struct mu_procedure_request *request,
            struct mu_arena *arena)
 {
     return !view || view->is_writer ||
-           ((request->kind == MU_PROCEDURE_DRAIN ||
-             (request->kind == MU_PROCEDURE_REMOVAL && request->duration_ms <= REMOVAL_MS_MAX)) &&
-            view->cib && !view->is_reader &&
+           (request->kind == MU_PROCEDURE_DRAIN && view->cib && !view->is_reader &&
             mu_acl_override_may_set(arena, view->cib, &view->user, request->node, "standby"));
 }
 

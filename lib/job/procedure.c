@@ -38,10 +38,12 @@ empties_node(enum mu_procedure_kind kind)
     return kind == MU_PROCEDURE_DRAIN || kind == MU_PROCEDURE_REMOVAL;
 }
 
+/* The right to drain can be limited to one node. */
 static bool
 is_own(const struct mu_procedure *procedure, const struct mu_procedure_request *request)
 {
-    return procedure->kind == request->kind && procedure->owner == request->owner;
+    return procedure->kind == request->kind && procedure->owner == request->owner &&
+           (request->kind != MU_PROCEDURE_DRAIN || strcmp(procedure->node, request->node) == 0);
 }
 
 /* A drain adds nothing to a procedure that is emptying the same node. */

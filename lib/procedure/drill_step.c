@@ -294,10 +294,12 @@ outcome_find(const struct stepping *work)
     const int64_t now_ms = work->snapshot->now_ms;
     struct mu_drill_outcome outcome = wait_find(work);
     const bool is_stuck = work->input->is_idle && outcome.wait == MU_DRILL_WAIT_SERVICE;
+    const bool is_moving = progress->stage == MU_DRILL_LEAVING && work->drill->method != MU_DRILL_FENCE &&
+                           outcome.wait == MU_DRILL_WAIT_SERVICE;
 
     if (outcome.wait == MU_DRILL_WAIT_NONE) {
         outcome.cause = MU_DRILL_CAUSE_COMPLETED;
-    } else if (is_stuck && progress->has_failure) {
+    } else if ((is_stuck || is_moving) && progress->has_failure) {
         outcome.cause = MU_DRILL_CAUSE_FAILURE;
     } else if (is_stuck && work->down &&
                now_ms - progress->down_ms >=

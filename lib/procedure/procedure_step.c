@@ -26,7 +26,7 @@ end_make(struct mu_arena *arena, const struct mu_procedure_input *input,
 {
     const struct mu_procedure *current = &input->state->jobs.procedures.current;
     const struct mu_procedure_request request = {
-        .action = action, .kind = current->kind, .owner = current->owner};
+        .action = action, .kind = current->kind, .owner = current->owner, .node = current->node};
 
     return (struct mu_procedure_step){.entry = mu_procedure_make_entry(request, arena)};
 }

@@ -9,6 +9,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
@@ -135,6 +136,24 @@ removal_admit(struct mu_tool *tool, struct mu_admission *admission)
     const char *refusal = refusal_find(tool, admission);
 
     return refusal ? mu_tool_fail(tool, "%s", refusal) : MU_TOOL_OK;
+}
+
+/* An offline node needs no admission, unless a procedure has taken it down. */
+static int
+offline_check(struct mu_tool *tool, const json_t *status, const char *name)
+{
+    const json_t *procedure = json_object_get(status, "procedure");
+    json_auto_t *update = mu_field_is(procedure, "kind", "update") ? mu_client_try("update") : NULL;
+    bool is_expected = mu_field_is(procedure, "kind", "drill") && mu_field_is(procedure, "node", name);
+
+    mu_field_foreach(one, update, "nodes") {
+        is_expected |= mu_field_is(update, "state", "running") && mu_field_is(one, "name", name) &&
+                       mu_field_is(one, "phase", "rebooting");
+    }
+    return is_expected && !tool->is_forced
+               ? mu_tool_fail(tool, "cannot remove node \"%s\": %s, and waits for the node to return; "
+                                    "try again later, or use --force", name, mu_field_text(procedure, "text"))
+               : MU_TOOL_OK;
 }
 
 /* The renewal stops the removal after an incident during the drain. */
@@ -318,8 +337,9 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
         .kind = MU_PROCEDURE_REMOVAL, .node = argv[0], .duration_ms = MU_PROCEDURE_REMOVAL_MS};
     removal.is_online = mu_field_is_true(mu_live_node(status, argv[0]), "online");
     removal.is_moving |= mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0;
-    if (!code && removal.is_online) {
-        code = removal_admit(tool, &removal.admission);
+    if (!code) {
+        code = removal.is_online ? removal_admit(tool, &removal.admission)
+                                 : offline_check(tool, status, argv[0]);
     }
     if (!code && (mu_field_is(mu_live_node(status, argv[0]), "kind", "remote") ||
                   mu_field_is(mu_live_node(status, argv[0]), "kind", "guest"))) {

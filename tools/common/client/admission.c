@@ -8,31 +8,39 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 
-/* Frees 'answer'. */
+static bool
+is_refusal(const json_t *answer)
+{
+    const int64_t code = mu_field_number(json_object_get(answer, "error"), "code");
+
+    return code == -EBUSY || code == -ECANCELED;
+}
+
+/* Frees 'answer'. Release 0.3 does not know the request. A client without permission gets a better
+ * message from the change itself. */
 static const char *
 refusal_take(struct mu_tool *tool, json_t *answer)
 {
     const json_t *error = json_object_get(answer, "error");
-    const json_int_t code = json_integer_value(json_object_get(error, "code"));
-    const char *refusal = code == -EBUSY || code == -ECANCELED
-                              ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
-                              : NULL;
+    const int64_t code = mu_field_number(error, "code");
+    const char *refusal = answer ? NULL : "musterd has not responded";
 
+    if (error && code != -ENOSYS && code != -EPERM && code != -EACCES) {
+        refusal = mu_arena_strdup(&tool->arena, mu_field_text(error, "text"));
+    }
     json_decref(answer);
     return refusal;
 }
 
-static const char *
-action_send(struct mu_tool *tool, const struct mu_admission *admission, const char *action)
+static json_t *
+action_send(const struct mu_admission *admission, const char *action)
 {
-    json_t *answer = mu_client_exchange(json_pack(
+    return mu_client_exchange(json_pack(
         "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*, s:s*}", "request", "procedure-control", "action", action,
         "kind", mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
         (json_int_t)admission->owner, "duration_ms",
         (json_int_t)(admission->duration_ms < INT32_MAX ? admission->duration_ms : INT32_MAX),
         "move", admission->move, "drill", admission->drill));
-
-    return refusal_take(tool, answer);
 }
 
 const char *
@@ -40,6 +48,7 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
 {
     const bool is_check = tool->is_dry_run || !admission->node || admission->duration_ms <= 0;
     const char *refusal;
+    json_t *answer;
 
     if (tool->file || tool->draft) {
         return NULL;
@@ -47,7 +56,14 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
     if (admission->owner == 0) {
         admission->owner = mu_clock_monotonic_us() ^ ((int64_t)getpid() << 30);
     }
-    refusal = action_send(tool, admission, is_check ? "check" : "start");
+    answer = action_send(admission, is_check ? "check" : "start");
+    /* A check needs no storage. */
+    if (!json_object_get(answer, "result") && !is_refusal(answer)) {
+        json_decref(answer);
+        answer = action_send(admission, "check");
+    }
+    admission->is_refused = is_refusal(answer);
+    refusal = refusal_take(tool, answer);
     admission->is_started |= !is_check && !refusal;
     return refusal;
 }
@@ -76,7 +92,8 @@ mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
                      enum mu_procedure_action action)
 {
     if (admission->is_started) {
-        (void)action_send(tool, admission, action == MU_PROCEDURE_CANCEL ? "cancel" : "finish");
+        (void)refusal_take(tool,
+                           action_send(admission, action == MU_PROCEDURE_CANCEL ? "cancel" : "finish"));
         admission->is_started = false;
     }
 }

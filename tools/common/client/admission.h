@@ -4,7 +4,7 @@
 
 /* Asks the cluster to admit a procedure that a command directs; see job/procedure.h.
  *
- * Invariant: only a refusal by the admission rule stops a command. With an older daemon, or one that
+ * Invariant: without a response, a command is not admitted. With an older daemon, or one that
  * cannot store the record, the command goes on. A dry run records nothing. */
 
 #include <jansson.h>
@@ -21,6 +21,7 @@ struct mu_admission {
     int64_t owner;       /* Set by the first request. */
     int64_t since_ms;    /* The daemon's wall clock at the first mu_admission_review(). */
     bool is_started;
+    bool is_refused; /* The last request was refused by the rule, and has not merely failed. */
 };
 
 /* Starts or renews the procedure. Returns why it must not go on, or null. */

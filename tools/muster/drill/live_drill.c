@@ -360,9 +360,15 @@ step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_s
         step = mu_drill_step(&scratch->arena, &input, &next);
     }
     if (step == MU_DRILL_STEP_STORE) {
+        const char *conflict = mu_admission_request(drill->tool, &drill->admission);
+
+        if (drill->admission.is_refused && !next.progress.is_aborted &&
+            next.progress.stage < MU_DRILL_RELEASING) {
+            finding_add(drill, conflict);
+            next.progress.is_aborted = true;
+        }
         next.progress.serial++;
         record_take(drill, next, &scratch->arena);
-        (void)mu_admission_request(drill->tool, &drill->admission);
     }
     return MU_TOOL_OK;
 }
@@ -418,7 +424,8 @@ failover_announce(struct mu_live_drill *drill)
     if (record->method == MU_DRILL_FENCE) {
         struct mu_tool_voice voice;
 
-        if (record->progress.stage != MU_DRILL_LEAVING || record->progress.is_aborted || is_interrupted) {
+        if (record->progress.stage != MU_DRILL_LEAVING || record->progress.is_aborted ||
+            record->progress.has_failure || is_interrupted) {
             return MU_TOOL_OK;
         }
         voice = mu_tool_hush(drill->tool);
