@@ -76,7 +76,15 @@ mu_config_options_at(const struct mu_config *config, int64_t now_ms,
 {
     const struct mu_rule_input input = {.now_ms = now_ms};
     const struct mu_option *option = NULL;
+    bool is_resolved = config->options.fencing_action != NULL; /* It has a default. */
 
+    for (uint32_t i = 0; i < config->properties.count; i++) {
+        is_resolved &= !config->properties.blocks[i].rule;
+    }
+    if (is_resolved) {
+        *ret_options = config->options;
+        return;
+    }
     *ret_options = (struct mu_config_options){0};
     while ((option = mu_option_next(MU_SCOPE_CLUSTER, option))) {
         if (option->offset != MU_OPTION_NOWHERE && option->default_value) {

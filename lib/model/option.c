@@ -38,7 +38,7 @@ static bool
 is_for_action(const char *pattern, const char *name)
 {
     /* Asked of each option in turn: most differ in their first letter. */
-    const char *hole = *pattern == *name ? strstr(pattern, "%s") : NULL;
+    const char *hole = *pattern == *name ? strchr(pattern, '%') : NULL;
     size_t before = hole ? (size_t)(hole - pattern) : 0;
     size_t after = hole ? strlen(hole + 2) : 0;
     size_t length = hole ? strlen(name) : 0;

@@ -252,6 +252,24 @@ timeout_builtin_ms(const char *class_name, const char *op_name)
                : TIMEOUT_DEFAULT_MS;
 }
 
+/* These have no older names and no defaults. */
+static const char *
+legacy_find(const struct mu_config *config, const char *name)
+{
+    for (uint32_t i = 0; i < config->properties.count; i++) {
+        const struct mu_config_block *block = &config->properties.blocks[i];
+
+        for (uint32_t k = 0; k < block->pairs_count && !block->rule; k++) {
+            const struct mu_pair *pair = &block->pairs[k];
+
+            if (pair->value && mu_text_equal(pair->name, name)) {
+                return pair->value;
+            }
+        }
+    }
+    return NULL;
+}
+
 static int64_t
 timeout_read(const struct mu_config *config, const char *text,
              int64_t builtin_ms)
@@ -259,7 +277,7 @@ timeout_read(const struct mu_config *config, const char *text,
     int64_t timeout_ms;
 
     if (!text) {
-        text = mu_config_option(config, "default-action-timeout");
+        text = legacy_find(config, "default-action-timeout");
     }
     /* What is set and makes no sense counts as not set. */
     return text && mu_text_parse_duration(text, &timeout_ms) == 0 &&
@@ -605,24 +623,6 @@ mu_params_check_unit_stop(struct mu_arena *arena,
         "default fences the node",
         resource->id, (long long)(params.timeout_ms / 1000),
         unit_ms > 0 ? "the unit's" : "systemd's default", limit);
-}
-
-/* These have no older names and no defaults. */
-static const char *
-legacy_find(const struct mu_config *config, const char *name)
-{
-    for (uint32_t i = 0; i < config->properties.count; i++) {
-        const struct mu_config_block *block = &config->properties.blocks[i];
-
-        for (uint32_t k = 0; k < block->pairs_count && !block->rule; k++) {
-            const struct mu_pair *pair = &block->pairs[k];
-
-            if (pair->value && mu_text_equal(pair->name, name)) {
-                return pair->value;
-            }
-        }
-    }
-    return NULL;
 }
 
 /* Files of long ago have these defaults among the cluster options. */

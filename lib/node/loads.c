@@ -186,15 +186,9 @@ mu_core_get_load_policy(const struct mu_core *core)
 {
     static const struct mu_config defaults;
     const struct mu_config *config = core->state.config ? core->state.config : &defaults;
-    struct mu_config_options options = config->options;
-    bool is_resolved = config != &defaults;
+    struct mu_config_options options;
 
-    for (uint32_t i = 0; i < config->properties.count; i++) {
-        is_resolved &= !config->properties.blocks[i].rule;
-    }
-    if (!is_resolved) {
-        mu_config_options_at(config, core->wall_ms, &options, NULL);
-    }
+    mu_config_options_at(config, core->wall_ms, &options, NULL);
     return (struct mu_load_policy){.threshold = options.balance_threshold,
                                    .hold_ms = options.balance_hold_ms};
 }
