@@ -231,13 +231,13 @@ report_consider(struct mu_core *core, const struct mu_state_node *self)
     struct mu_core_lease_report *own = &core->lease_report;
     bool is_waiting = !mu_arming_is_open(core) && mu_execution_has_waiting_work(core);
     bool is_busy = core->arming.was_holding && !is_waiting;
-    bool is_lapsed = mu_fence_lease_status(self).state == MU_LEASE_LAPSED;
     const char *block = block_explain(core, is_waiting);
     struct mu_lease_status status = status_make(core, block);
 
     if (!is_waiting) {
         own->waits = (struct mu_instant){0};
-    } else if (has_lasted(core, &own->waits, GIVE_BACK_MS) && is_lapsed) {
+    } else if (has_lasted(core, &own->waits, GIVE_BACK_MS) &&
+               mu_fence_lease_status(self).state == MU_LEASE_LAPSED) {
         mu_execution_give_back(core);
     }
     if (!block) {
