@@ -122,7 +122,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
         return;
     }
     self->asked_us = sim->world.now_us;
-    if ((self->running_version == 0 && is_waiting_for_others(sim)) || is_waiting_for_lease(sim)) {
+    if (self->running_version == 0 && (is_waiting_for_others(sim) || is_waiting_for_lease(sim))) {
         if (!self->is_forced) {
             history_fork(sim);
         }

@@ -10,9 +10,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
+#include "replica/fence_lease.h"
 
 /* How long a confirmation waits for quorum: "pcs quorum unblock" confirms
  * first. */
@@ -161,6 +163,7 @@ void
 mu_force_note_applied(struct mu_core *core)
 {
     core->force.is_applied = true;
+    core->force.applied_view = core->state.view;
     quorum_unblock(core);
 }
 
@@ -252,11 +255,30 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
     }
 }
 
+/* An armed node that joins the forced nodes can lack the voters for a lease. Repeating the forced
+ * start disarms it, and confirms nothing new: no node has left, and the others are still down. */
+static bool
+must_repeat(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    return core->force.is_applied && core->force.applied_view != state->view &&
+           mu_core_is_quorate(core) && mu_apply_are_others_down(state) &&
+           MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_state_find_member(state, node->id) &&
+                      mu_fence_lease_status(node).state == MU_LEASE_LAPSED) &&
+           !obstacle_find(core);
+}
+
 void
 mu_force_consider(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
+    if (must_repeat(core)) {
+        core->force.applied_view = state->view;
+        (void)force_enqueue(core, (struct mu_request){.user = "musterd"}, absent_list(core));
+    }
     if (!state->is_complete &&
         (state->proposal.is_present || state->jobs.jobs_count > 0) &&
         mu_view_coordinator(core) == core->node_id) {

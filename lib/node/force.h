@@ -34,6 +34,7 @@ struct mu_core_lost_jobs {
 struct mu_core_force {
     uint32_t confirmed_ids[MU_MEMBERS_COUNT_MAX]; /* Confirmed off while we wait. */
     uint32_t confirmed_count;
+    uint64_t applied_view; /* The newest in which a forced start was applied or repeated. */
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     bool is_applied;   /* The members have applied a forced start, and no node has left since. */
     struct mu_core_conflict conflict;
