@@ -87,6 +87,18 @@ MUTANTS = [
         "qdevice,guards,force,room"),
     # No rule is removed: this shows that the exception in sim_survivor.h is still needed.
     Mutant("blind-majority", "G1: |S1: ", [], "guards,force,blind-majority"),
+    Mutant("joiner-stays-armed", "F1: ", [
+        Edit("lib/node/force.c", "if (must_repeat(core)) {", "if (false) {")],
+        "guards,force,node-loss"),
+    Mutant("command-twice", "P1: ", [
+        Edit("lib/replica/job_scene.c", "if (update->nodes[i].job == run->job) {", "if (false) {")],
+        "guards,update"),
+    Mutant("update-costs-quorum", "P2: .* its quorum", [
+        Edit("lib/whatif/update_plan.c", "if (!mu_votes_keep_quorum(votes, lost)) {",
+             "if (false) {")], "update,lost-voter"),
+    Mutant("update-costs-lease", "P2: .* its lease", [
+        Edit("lib/whatif/update_plan.c", "if (planning->audit->leases) {", "if (false) {")],
+        "qdevice,guards,update,lost-voter"),
     Mutant("ticket-unstored", "T1: ", [
         Edit("lib/node/ticket_commit.c", "barrier_start(core, entry, MU_TICKET_STAGE_COMMIT);",
              'finish(core, entry, 0, "done");')], "tickets,all-scenes"),

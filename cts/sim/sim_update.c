@@ -181,7 +181,19 @@ mu_sim_update_start_run(struct mu_sim *sim, struct mu_sim_job_run *run, const ch
     }
     run->is_update = true;
     mu_sim_feature_note(sim, MU_SIM_UPDATE);
-    return draw(sim, 10000, !sim->faults.is_healed && chance(sim, 300) ? 30000000 : 2000000);
+    if (sim->faults.is_healed || chance(sim, 700)) {
+        return draw(sim, 10000, 2000000);
+    }
+    if (run->node < MU_SIM_REMOTE_FIRST && sim->world.now_us < sim->options.faults_us &&
+        chance(sim, 500)) {
+        /* The command restarts the network. An empty node is then fenced without a reset. */
+        mu_sim_faults_add(sim, &(struct mu_sim_fault){.kind = MU_SIM_FAULT_ISOLATE,
+                                                      .node = run->node,
+                                                      .duration_us = draw(sim, 3000000, 20000000)});
+        sim->update.starts_left += 2;
+        return 35000000;
+    }
+    return draw(sim, 10000, 30000000);
 }
 
 /* ---- An update without a voter ---- */
@@ -242,6 +254,7 @@ on_watch(struct mu_sim *sim, const struct mu_sim_event *event)
         others_check(sim);
         self->stage = MU_SIM_UPDATE_WATCHED;
         is_over = !update;
+        sim->ring.votes.before_mask = self->absent ? self->quorate_mask | 1U << self->target : 0;
         if (update) {
             self->id = update->id + 1;
             update_start(sim, node, sim->nodes[self->target].name);
@@ -250,6 +263,7 @@ on_watch(struct mu_sim *sim, const struct mu_sim_event *event)
     if (is_over) {
         mu_sim_story_tell(sim, 0, "the lost voter returns");
         self->stage = MU_SIM_UPDATE_OVER;
+        sim->ring.votes.before_mask = 0;
         sim->nodes[self->absent].off_until_us = 0;
         sim->options.heal_us = sim->world.now_us;
         arbiters_fail_until(sim, 0);
