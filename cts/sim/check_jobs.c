@@ -297,16 +297,14 @@ is_rightly_dependent(const struct mu_jobs *jobs, const struct mu_job *job)
                       (job->after_kinds[0] == MU_JOB_AFTER_SUCCESS && before->failed.count > 0));
 }
 
-/* An update's command can outlive a fencing, so its result is unknown until its node returns. */
+/* An update's command can outlive a fencing, so its result is unknown until its node returns. Other
+ * checks require that, unless the node is dead or its connection is disabled. */
 static bool
-is_command_of_dead_node(const struct mu_sim *sim, const struct mu_job *job)
+is_command_of_absent_node(const struct mu_state *state, const struct mu_job *job)
 {
-    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        if (sim->nodes[node].is_dead && strcmp(job->node, sim->nodes[node].name) == 0) {
-            return strstr(job->name, "update-") && !strstr(job->name, "-reboot");
-        }
-    }
-    return false;
+    const struct mu_state_node *node = mu_state_find_node_by_name(state, job->node);
+
+    return node && node->state != MU_NODE_STATE_ACTIVE && strstr(job->name, "update-");
 }
 
 const char *
@@ -327,7 +325,7 @@ mu_check_jobs_end(struct mu_sim *sim, uint32_t node)
     }
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         if (jobs->jobs[i].ended_ms == 0 && !jobs->jobs[i].is_held &&
-            !is_command_of_dead_node(sim, &jobs->jobs[i]) &&
+            !is_command_of_absent_node(state, &jobs->jobs[i]) &&
             !is_rightly_dependent(jobs, &jobs->jobs[i]) &&
             !(*jobs->jobs[i].resource && sim->remotes.machines && jobs->jobs[i].running == 0) &&
             !(jobs->jobs[i].refused_count > 0 && is_node_on_standby(sim, state))) {
