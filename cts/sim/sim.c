@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -266,6 +267,9 @@ limit_time(struct run run)
 static void
 work(void)
 {
+    /* Otherwise each run returns its memory to the kernel, and faults it in again. */
+    (void)mallopt(M_MMAP_THRESHOLD, 16 << 20);
+    (void)mallopt(M_TRIM_THRESHOLD, 256 << 20);
     for (;;) {
         uint32_t i = __atomic_fetch_add(&board->next, 1, __ATOMIC_RELAXED);
 
