@@ -7,6 +7,7 @@
 
 enum {
     MEASURE_US = 1000000,
+    LINGER_US = 10000000, /* Of the overload, after the faults. */
     CAPACITY = 1000, /* Of CPU and of memory. */
     OTHER_MILLI = 600,
     HEAVY_MILLI = 300,
@@ -72,7 +73,7 @@ load_report(struct mu_sim *sim, uint32_t node)
 static void
 on_measure(struct mu_sim *sim, const struct mu_sim_event *event)
 {
-    if (sim->checks.well_us != 0 || sim->world.now_us > sim->options.calm_us + 10 * MEASURE_US) {
+    if (sim->checks.well_us != 0 || sim->world.now_us > sim->options.calm_us + LINGER_US) {
         sim->balance.node = 0;
         sim->balance.until_us = INT64_MAX;
     } else if (sim->world.now_us >= sim->balance.until_us) {

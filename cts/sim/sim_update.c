@@ -127,7 +127,7 @@ on_operate(struct mu_sim *sim, const struct mu_sim_event *event)
     const uint32_t node = mu_sim_procedure_draw_node(sim);
     const struct mu_state *state;
 
-    mu_sim_world_after(&sim->world, draw(sim, 1, 2 * OPERATE_US), *event);
+    mu_sim_world_after(&sim->world, draw(sim, 1, INT64_C(2) * OPERATE_US), *event);
     if (!node || !sim->clients.is_configured) {
         return;
     }
