@@ -150,6 +150,20 @@ START_TEST(unknown_membership_is_kept_apart)
 }
 END_TEST
 
+START_TEST(orphaned_and_overdue_connections_are_read_and_written)
+{
+    const struct mu_status *status =
+        snapshot_of(CIB("<node_state id='far' uname='far' remote_node='true' in_ccm='true' "
+                        "muster-orphaned='true' muster-overdue='true'/>"))
+            ->status;
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    mu_cib_status_write(status, 0, &text);
+    ck_assert_ptr_nonnull(strstr(text.data, "muster-orphaned=\"true\" muster-overdue=\"true\""));
+}
+END_TEST
+
 /* Attributes are looked up by halves: they must be sorted, and of a doubled
  * one the later counts. */
 START_TEST(attributes_are_sorted_and_unique)
@@ -357,6 +371,7 @@ main(void)
     tcase_add_test(tcase, expected_results_are_found);
     tcase_add_test(tcase, what_is_written_reads_back);
     tcase_add_test(tcase, sec_elements_in_wrong_places_are_passed_over);
+    tcase_add_test(tcase, orphaned_and_overdue_connections_are_read_and_written);
     tcase_add_test(tcase, other_documents_are_refused);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);

@@ -53,6 +53,8 @@ enum word {
     WORD_ARMED,
     WORD_LEASE_WAIT,
     WORD_DELAYED,
+    WORD_ORPHANED,
+    WORD_OVERDUE,
     WORD_FENCING_PAUSED,
     WORD_CLASS,
     WORD_PROVIDER,
@@ -105,6 +107,8 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_ARMED] = "muster-armed",
     [WORD_LEASE_WAIT] = "muster-lease-wait",
     [WORD_DELAYED] = "muster-reconnect-delayed",
+    [WORD_ORPHANED] = "muster-orphaned",
+    [WORD_OVERDUE] = "muster-overdue",
     [WORD_FENCING_PAUSED] = "muster-remote-fencing-paused",
     [WORD_CLASS] = "class",
     [WORD_PROVIDER] = "provider",
@@ -259,10 +263,19 @@ resource_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
 }
 
 static void
+remote_state_read(const char *text, struct mu_status_node *node)
+{
+    for (unsigned i = MU_REMOTE_STATE_ONLINE; i <= MU_REMOTE_STATE_DOWN; i++) {
+        if (strcmp(text, mu_cib_status_remote_states[i]) == 0) {
+            node->remote_state = (enum mu_remote_state)i;
+        }
+    }
+}
+
+static void
 node_attribute_read(struct reader *reader, struct mu_status_node *node,
                     const struct mu_doc_stream_attribute *attr)
 {
-    const char *text = NULL;
     int64_t ignored_ms;
 
     switch (attr->word) {
@@ -280,12 +293,10 @@ node_attribute_read(struct reader *reader, struct mu_status_node *node,
         since_read(attr->value, &node->is_process_up, &node->process_since_ms);
         break;
     case WORD_JOIN:
-        text = text_of(reader, attr->value);
-        (void)mu_names_parse_join(text, &node->join);
+        (void)mu_names_parse_join(text_of(reader, attr->value), &node->join);
         break;
     case WORD_EXPECTED:
-        text = text_of(reader, attr->value);
-        (void)mu_names_parse_expected(text, &node->expected);
+        (void)mu_names_parse_expected(text_of(reader, attr->value), &node->expected);
         break;
     case WORD_REMOTE_NODE:
         since_read(attr->value, &node->is_remote, &ignored_ms);
@@ -300,12 +311,7 @@ node_attribute_read(struct reader *reader, struct mu_status_node *node,
         since_read(attr->value, &node->is_held, &ignored_ms);
         break;
     case WORD_REMOTE_STATE:
-        text = text_of(reader, attr->value);
-        for (unsigned i = MU_REMOTE_STATE_ONLINE; i <= MU_REMOTE_STATE_DOWN; i++) {
-            if (strcmp(text, mu_cib_status_remote_states[i]) == 0) {
-                node->remote_state = (enum mu_remote_state)i;
-            }
-        }
+        remote_state_read(text_of(reader, attr->value), node);
         break;
     case WORD_ARMED:
         node->is_armed = mu_text_equal(text_of(reader, attr->value), "true");
@@ -318,6 +324,12 @@ node_attribute_read(struct reader *reader, struct mu_status_node *node,
         break;
     case WORD_DELAYED:
         node->is_reconnect_delayed = mu_text_equal(text_of(reader, attr->value), "true");
+        break;
+    case WORD_ORPHANED:
+        node->is_orphaned = mu_text_equal(text_of(reader, attr->value), "true");
+        break;
+    case WORD_OVERDUE:
+        node->is_overdue = mu_text_equal(text_of(reader, attr->value), "true");
         break;
     case WORD_AVOID:
         node->avoid = text_of(reader, attr->value);

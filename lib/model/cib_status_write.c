@@ -226,6 +226,8 @@ remote_write(struct writer *writer, const struct mu_status_node *node)
     }
     attribute(writer, "muster-avoid", node->avoid);
     attribute(writer, "muster-reconnect-delayed", node->is_reconnect_delayed ? "true" : NULL);
+    attribute(writer, "muster-orphaned", node->is_orphaned ? "true" : NULL);
+    attribute(writer, "muster-overdue", node->is_overdue ? "true" : NULL);
     attribute(writer, "muster-armed", node->is_armed ? "true" : NULL);
     if (node->lease_wait_ms > 0) {
         number(writer, "muster-lease-wait", node->lease_wait_ms);
