@@ -9,6 +9,7 @@
 
 #include "base/prng.h"
 #include "base/text.h"
+#include "job/lost.h"
 #include "job/pick.h"
 #include "replica/body.h"
 
@@ -127,6 +128,17 @@ pick(struct mu_job_scene *scene, struct mu_job_entry **entries)
 }
 
 /* One outcome, recorded once: a second report of the same run changes nothing. */
+START_TEST(a_saved_job_with_a_used_id_might_have_finished)
+{
+    struct mu_jobs current = {.next_job = submit(job_of(1)) + (uint64_t)_i};
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    ck_assert_uint_eq(mu_job_lost_describe(&jobs, &current, &text), 1);
+    ck_assert_int_eq(strstr(text.data, "might have finished") != NULL, _i);
+}
+END_TEST
+
 START_TEST(ends_once)
 {
     uint64_t id = submit(job_of(1));
@@ -422,6 +434,7 @@ main(void)
     int failed;
 
     tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_loop_test(tcase, a_saved_job_with_a_used_id_might_have_finished, 0, 2);
     tcase_add_test(tcase, ends_once);
     tcase_add_test(tcase, nodes_refuse);
     tcase_add_test(tcase, nodes_that_may_still_take_it);

@@ -89,6 +89,10 @@ mu_job_lost_describe(const struct mu_jobs *stored, const struct mu_jobs *current
         if (job->ended_ms == 0 &&
             (!known || known->incarnation != job->incarnation || known->request != job->request)) {
             job_describe(job, text);
+            if (!known && job->id < current->next_job) {
+                mu_text_buffer_add(text, "  warning: might have finished; the cluster has "
+                                         "finished a job with this ID, and dropped its record\n");
+            }
             count++;
         }
     }
@@ -102,8 +106,8 @@ mu_job_lost_report(struct mu_arena *arena, const char *node, const char *count)
         .severity = MU_SEVERITY_NOTICE,
         .object = node,
         .message = mu_text_make(arena,
-                                "the node rejoined with unfinished jobs that the cluster lacks "
-                                "(%s); they are saved and do not run",
+                                "the node rejoined with jobs that the cluster lacks "
+                                "(%s); they are saved and do not run, but might have finished",
                                 count),
         .detail = mu_text_make(arena,
                                "see ONE NODE LEFT in muster-recovery(7); to dismiss, run: muster "
