@@ -17,6 +17,7 @@
  *   set NODE cluster|RESOURCE NAME VALUE
  *                          it asks for the same one with an option more: a
  *                          property, a meta attribute, or pcmk_... of a device
+ *   revise NODE COUNT SIZE it makes so many revisions, each with SIZE bytes of padding
  *   agent NODE|all RESOURCE|all OP slow SECONDS|hang|fail [CODE]|disks|ok
  *                          how such operations go from now on; the operation
  *                          "fence" means what a device does to power, or, with
@@ -27,11 +28,14 @@
  *                          a client of the node asks for a fencing
  *   unguard NODE SECONDS   kill -9 of its guard, which is away for so long
  *   leases                 shows what each node reports about its lease
+ *   warnings               shows the split brains and unknown remote nodes that are reported
  *   fencings               shows the fencing history
  *   reconnect NODE         its daemon loses Corosync, and has it back at once
  *   damage NODE            its disk cannot be read any more
  *   disk NODE full|ok      its disk has no space for configurations; it has again
  *   force NODE             a client of the node asks for a forced start
+ *   fork                   the next forced start may lose revisions
+ *   unwitness SECONDS      the witness is away for so long
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
  *   leave NODE cluster     it is asked to stop as part of a shutdown of all nodes
  *   cleanup                all that has happened is forgotten
@@ -73,6 +77,7 @@
 #include "cts/sim/sim.h"
 #include "model/lease.h"
 #include "node/core.h"
+#include "replica/removed.h"
 #include "replica/safety.h"
 #include "replica/state.h"
 
@@ -396,6 +401,27 @@ show_leases(const struct script *script)
 }
 
 static void
+show_warnings(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+
+    for (uint32_t i = 0; state && i < state->members_count; i++) {
+        const struct mu_state_node *node = mu_state_find_node(state, state->members[i].node_id);
+        const struct mu_core *core = script->sim->nodes[node->id].core;
+        const struct mu_core_splits *splits = core ? mu_core_get_splits(core) : NULL;
+        const char *strays = mu_state_get_attribute(node, MU_REMOVED_STRAYS_ATTRIBUTE);
+
+        for (uint32_t k = 0; splits && k < splits->count; k++) {
+            fprintf(script->out, "  %s: split brain with n%" PRIu32 "%s\n", node->name,
+                    splits->items[k].node_id, splits->items[k].needs_review ? ", degraded" : "");
+        }
+        if (strays) {
+            fprintf(script->out, "  %s: unknown remote nodes: %s\n", node->name, strays);
+        }
+    }
+}
+
+static void
 show_fencings(const struct script *script)
 {
     static const char *const words[] = {"running", "pausing", "done", "cancelled"};
@@ -534,6 +560,27 @@ set_option(struct script *script, char **words)
     free(script->config);
     script->config = text;
     config_send(script, node_of(script, words[1]));
+}
+
+static void
+revise(struct script *script, char **words)
+{
+    size_t size = strtoul(words[3], NULL, 10);
+    char *value = calloc(1, size + 1);
+    char cluster[] = "cluster";
+    char timeouts[2][4] = {"61s", "62s"};
+
+    mu_assert(value);
+    memset(value, 'x', size);
+    set_option(script, (char *[]){words[0], words[1], cluster, (char[]){"padding"}, value});
+    /* A change to an unknown property counts as an agent's, which the log drops early. */
+    for (unsigned long left = strtoul(words[2], NULL, 10); left > 1; left--) {
+        settle(script, (int64_t)SETTLE_S * 1000000);
+        set_option(script, (char *[]){words[0], words[1], cluster, (char[]){"stonith-timeout"},
+                                      timeouts[left % 2]});
+    }
+    settle(script, (int64_t)SETTLE_S * 1000000);
+    free(value);
 }
 
 static void
@@ -730,6 +777,14 @@ play_line(struct script *script, char *line)
         show_tickets(script);
     } else if (is_command(words, count, "leases", 1)) {
         show_leases(script);
+    } else if (is_command(words, count, "warnings", 1)) {
+        show_warnings(script);
+    } else if (is_command(words, count, "fork", 1)) {
+        mu_sim_survivor_fork(script->sim);
+    } else if (is_command(words, count, "unwitness", 2)) {
+        mu_sim_guard_kill(script->sim, MU_SIM_WITNESS, seconds_of(script, words[1]));
+    } else if (is_command(words, count, "revise", 4)) {
+        revise(script, words);
     } else if (is_command(words, count, "fencings", 1)) {
         show_fencings(script);
     } else if (is_command(words, count, "record", 1)) {

@@ -46,10 +46,8 @@ mu_sim_survivor_begin(struct mu_sim *sim)
     }
 }
 
-/* The operator accepts that the cluster continues from this disk, without what
- * only the others know. F2 takes over from the checks of a single history. */
-static void
-history_fork(struct mu_sim *sim)
+void
+mu_sim_survivor_fork(struct mu_sim *sim)
 {
     struct mu_check *checks = &sim->checks;
 
@@ -124,7 +122,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
     self->asked_us = sim->world.now_us;
     if (self->running_version == 0 && (is_waiting_for_others(sim) || is_waiting_for_lease(sim))) {
         if (!self->is_forced) {
-            history_fork(sim);
+            mu_sim_survivor_fork(sim);
         }
         (void)mu_sim_client_ask(
             sim, self->node,

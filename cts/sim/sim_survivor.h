@@ -41,6 +41,10 @@ struct mu_sim_survivor {
  */
 void mu_sim_survivor_begin(struct mu_sim *sim);
 
+/* The operator accepts that the cluster continues from one disk, without what only the others
+ * know. F2 takes over from the checks of a single history. */
+void mu_sim_survivor_fork(struct mu_sim *sim);
+
 /* The cluster is not well: the operator gives the next command, if one is due.
  */
 void mu_sim_survivor_tend(struct mu_sim *sim);

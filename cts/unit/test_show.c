@@ -1031,6 +1031,15 @@ START_TEST(a_cause_is_not_split_inside_parentheses)
 }
 END_TEST
 
+START_TEST(an_unfenced_remote_node_of_a_conflict_is_a_warning)
+{
+    state.arena = &arena;
+    ck_assert(mu_state_set_attribute(&state, &nodes[0], "muster-unknown-remotes", "far"));
+    ck_assert_ptr_nonnull(strstr(problem_field(nodes[0].name, "text"), "(far)"));
+    ck_assert_str_eq(problem_field(nodes[0].name, "severity"), "warning");
+}
+END_TEST
+
 START_TEST(a_split_brain_does_not_say_how_the_node_was_fenced)
 {
     const struct mu_core_splits splits = {.items = {{2, sight.wall_ms, false}}, .count = 1};
@@ -1350,6 +1359,7 @@ main(void)
     tcase_add_test(tcase, a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline);
     tcase_add_test(tcase, the_lease_of_a_remote_node_is_checked_by_its_row);
     tcase_add_test(tcase, a_cause_is_not_split_inside_parentheses);
+    tcase_add_test(tcase, an_unfenced_remote_node_of_a_conflict_is_a_warning);
     tcase_add_test(tcase, a_split_brain_does_not_say_how_the_node_was_fenced);
     tcase_add_test(tcase, the_survivor_of_two_nodes_is_disarmed_without_alarm);
     tcase_add_test(tcase, a_failed_stop_with_a_failing_device_has_remedies_that_work);

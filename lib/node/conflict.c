@@ -9,9 +9,12 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "job/lost.h"
 #include "node/core_private.h"
+#include "replica/apply_link.h"
+#include "replica/removed.h"
 
 static const int64_t RETRY_MS = 10000;
 
@@ -61,10 +64,30 @@ message_make(struct mu_arena *arena, const struct mu_revision *former)
     return strlen(full) <= MU_CHANGE_TEXT_SIZE_MAX / 2 ? full : brief;
 }
 
-bool
-mu_conflict_check(struct mu_core *core, struct mu_span xml,
-                  const struct mu_revision *newest)
+static bool
+is_shared(const struct mu_revision *own, const struct mu_revisions *log)
 {
+    return MU_ANY(other, log->items, log->count,
+                  other->index == own->index && other->author.wall_ms == own->author.wall_ms &&
+                      strcmp(other->author.node, own->author.node) == 0);
+}
+
+/* Without a shared revision, the fork can be as old as the first one. */
+static uint64_t
+fork_find(const struct mu_revisions *stored, const struct mu_revisions *current)
+{
+    for (uint32_t i = stored->count; i-- > 0;) {
+        if (is_shared(&stored->items[i], current)) {
+            return stored->items[i].index;
+        }
+    }
+    return 1;
+}
+
+bool
+mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revisions *log)
+{
+    const struct mu_revision *newest = &log->items[log->count - 1];
     struct mu_arena *arena = &core->boot_arena; /* Conflicts are rare. */
 
     if (is_in_history(core, xml, newest->index)) {
@@ -74,7 +97,7 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml,
         core->force.conflict = (struct mu_core_conflict){
             .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
             .message = message_make(arena, newest),
-            .index = newest->index,
+            .index = fork_find(log, &core->state.revisions),
             .request = mu_outbox_next_request(core)};
         mu_core_trace(
             core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
@@ -101,20 +124,47 @@ mu_conflict_note_jobs(struct mu_core *core, uint32_t count)
     }
 }
 
+/* Returns true once this node has the transient attribute. */
+static bool
+attribute_publish(struct mu_core *core, struct mu_pair pair, struct mu_instant *due)
+{
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+
+    if (self && mu_text_equal_or_null(mu_state_get_attribute(self, pair.name), pair.value)) {
+        return true;
+    }
+    if (self && self->state == MU_NODE_STATE_ACTIVE && mu_instant_is_due(*due, core->now)) {
+        *due = mu_instant_after(core->now, RETRY_MS);
+        mu_outbox_send_attribute(core, self->name, &pair);
+    }
+    return false;
+}
+
 static void
 lost_jobs_report(struct mu_core *core)
 {
     struct mu_core_lost_jobs *lost = &core->force.lost_jobs;
-    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
     const struct mu_pair pair = {MU_JOB_LOST_ATTRIBUTE,
                                  mu_text_make(&core->scratch, "%u", lost->count)};
 
-    if (self && mu_text_equal_or_null(mu_state_get_attribute(self, pair.name), pair.value)) {
+    if (attribute_publish(core, pair, &lost->due)) {
         *lost = (struct mu_core_lost_jobs){0};
-    } else if (self && self->state == MU_NODE_STATE_ACTIVE &&
-               mu_instant_is_due(lost->due, core->now)) {
-        lost->due = mu_instant_after(core->now, RETRY_MS);
-        mu_outbox_send_attribute(core, self->name, &pair);
+    }
+}
+
+static void
+strays_note(struct mu_core *core)
+{
+    struct mu_core_force *force = &core->force;
+    const char *names = mu_apply_remote_find_unfenced(&core->scratch, &core->state,
+                                                      force->conflict.xml, force->conflict.index);
+
+    if (names && !force->strays) {
+        force->strays = mu_arena_strdup(&core->boot_arena, names);
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
+                      "remote nodes of the conflicting configuration are not fenced, and might "
+                      "run resources a second time: %s; see ONE NODE LEFT in muster-recovery(7)",
+                      names);
     }
 }
 
@@ -134,6 +184,11 @@ mu_conflict_consider(struct mu_core *core)
     if (core->force.lost_jobs.is_saved && core->phase == MU_CORE_ACTIVE) {
         lost_jobs_report(core);
     }
+    if (core->force.strays && !conflict->is_saved && core->phase == MU_CORE_ACTIVE &&
+        attribute_publish(core, (struct mu_pair){MU_REMOVED_STRAYS_ATTRIBUTE, core->force.strays},
+                          &core->force.strays_due)) {
+        core->force.strays = NULL;
+    }
     if (!conflict->is_saved || core->phase != MU_CORE_ACTIVE) {
         return;
     }
@@ -152,6 +207,7 @@ mu_conflict_consider(struct mu_core *core)
     if (state->is_complete && (!state->proposal.is_present || state->proposal.is_jobs) &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
+        strays_note(core);
         config.kept_index = mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE ? conflict->index : 0;
         (void)mu_outbox_send(
             core, MU_MSG_CONFIG, MU_LANE_CONFIG,

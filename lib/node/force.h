@@ -17,7 +17,7 @@
 struct mu_core_conflict {
     struct mu_span xml;    /* Empty: there is none. */
     const char *message;   /* For the revision that keeps it. */
-    uint64_t index;        /* Of its revision on this disk. */
+    uint64_t index;        /* Of the newest revision that both histories share. */
     uint64_t request;      /* Number of the proposal of that revision. */
     bool is_saved;         /* A copy is in a file. */
     struct mu_instant due; /* Not proposed before this time. */
@@ -37,6 +37,10 @@ struct mu_core_force {
     uint64_t applied_view; /* The newest in which a forced start was applied or repeated. */
     bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
     bool is_applied;   /* The members have applied a forced start, and no node has left since. */
+    uint32_t absent_ids[MU_MEMBERS_COUNT_MAX]; /* Down ever since a forced start. */
+    uint32_t absent_count;
+    const char *strays; /* Unfenced remote nodes of the conflict, until they are reported. */
+    struct mu_instant strays_due;
     struct mu_core_conflict conflict;
     struct mu_core_lost_jobs lost_jobs;
 };
@@ -60,10 +64,10 @@ void mu_force_end(struct mu_core *core);
 
 /* conflict.c: the state is replaced, so what was found against the former one is void. */
 void mu_conflict_reset(struct mu_core *core);
-/* Tells whether 'xml', the content of the disk's revision 'newest', conflicts with the
+/* Tells whether 'xml', the content of the newest revision of 'log', conflicts with the
  * state, and keeps it if so. */
 bool mu_conflict_check(struct mu_core *core, struct mu_span xml,
-                       const struct mu_revision *newest);
+                       const struct mu_revisions *log);
 /* Proposes the revision that keeps it. Called after every event. */
 void mu_conflict_consider(struct mu_core *core);
 /* Its copy, or that of the lost jobs, is on disk. */

@@ -386,8 +386,7 @@ mu_storage_compare(struct mu_core *core)
         (record.revisions.count > 0 &&
          (own != theirs || record.index + MU_REVISION_AGENTS_MAX > core->state.config_index ||
           record.revisions.items[record.revisions.count - 1].author.writer != MU_WRITER_AGENT) &&
-         mu_conflict_check(core, record.xml,
-                           &record.revisions.items[record.revisions.count - 1])) ||
+         mu_conflict_check(core, record.xml, &record.revisions)) ||
         own != theirs;
     if (core->storage.record.is_superseded) {
         mu_conflict_note_jobs(core, lost_jobs_describe(core, &(struct mu_span){0}));

@@ -89,8 +89,13 @@ void mu_apply_remote_stopped(struct mu_apply *apply, const char *resource);
 /* Records the report of a connected node about its watchdog, and its terms. */
 void mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t watchdog_ms);
 
-/* A node has rejoined with the conflicting configuration 'xml', its revision 'index'. A remote
- * node that this cluster has never known becomes unclean: it might run any resource. */
+/* A node has rejoined with the configuration 'xml', whose history forked after revision 'index'. A
+ * remote node that this cluster has not known since becomes unclean: it might run any resource. */
 void mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t index);
+
+/* Returns the remote nodes that such a conflict leaves unfenced, for lack of proof or at a lower
+ * feature level, separated by spaces. Null if there are none. */
+const char *mu_apply_remote_find_unfenced(struct mu_arena *arena, const struct mu_state *state,
+                                          struct mu_span xml, uint64_t index);
 
 #endif /* MU_REPLICA_APPLY_LINK_H */

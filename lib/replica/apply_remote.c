@@ -380,13 +380,11 @@ is_stray(const struct mu_state *state, const struct mu_config *config, const cha
            !mu_state_find_node_by_name(state, name);
 }
 
-void
-mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t index)
+static struct mu_removed
+strays_list(struct mu_arena *arena, const struct mu_state *state, struct mu_span xml)
 {
-    struct mu_state *state = apply->state;
-    const struct mu_config *config =
-        state->config ? mu_earlier_parse(apply->scratch, xml) : NULL;
-    struct mu_removed all = mu_removed_list(apply->scratch, config, false);
+    const struct mu_config *config = state->config ? mu_earlier_parse(arena, xml) : NULL;
+    struct mu_removed all = mu_removed_list(arena, config, false);
     struct mu_removed strays = {all.items, 0};
 
     for (uint32_t i = 0; i < all.count; i++) {
@@ -395,7 +393,37 @@ mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t in
             strays.items[strays.count++] = all.items[i];
         }
     }
-    mu_removed_adopt(state, &strays, index);
+    return strays;
+}
+
+const char *
+mu_apply_remote_find_unfenced(struct mu_arena *arena, const struct mu_state *state,
+                              struct mu_span xml, uint64_t index)
+{
+    struct mu_removed strays = strays_list(arena, state, xml);
+    struct mu_text_buffer names;
+
+    if (mu_removed_drop_known(state, &strays, index) &&
+        mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE) {
+        return NULL;
+    }
+    mu_text_buffer_init(&names, arena);
+    for (uint32_t i = 0; i < strays.count; i++) {
+        mu_text_buffer_add(&names, "%s%s", i > 0 ? " " : "", strays.items[i].resource);
+    }
+    return strays.count > 0 ? names.data : NULL;
+}
+
+void
+mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t index)
+{
+    struct mu_state *state = apply->state;
+    struct mu_removed strays = strays_list(apply->scratch, state, xml);
+
+    if (!mu_removed_drop_known(state, &strays, index)) {
+        return; /* They might have been removed on purpose. The sender reports them. */
+    }
+    mu_removed_adopt(state, &strays);
     for (uint32_t i = 0; i < strays.count; i++) {
         struct mu_state_node *node =
             mu_state_add_remote(state, strays.items[i].resource, MU_REMOTE_KIND_REMOTE);

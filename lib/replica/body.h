@@ -133,7 +133,7 @@ struct mu_body_config {
     struct mu_digest base;     /* with this digest, which is in force, */
     struct mu_digest whole;    /* to that with this one. See difference.h. */
     bool is_kept;              /* 'xml' only becomes a revision; see conflict.c. */
-    uint64_t kept_index;       /* Its former index, with MU_FEATURE_STRAY_REMOTE; else 0. */
+    uint64_t kept_index;       /* Where it forked, with MU_FEATURE_STRAY_REMOTE; else 0. */
     enum mu_change_source source; /* Any but the default needs MU_FEATURE_WRITERS. */
 };
 

@@ -4,12 +4,14 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
 #include "sched/sched.h"
+#include "wire/delta.h"
 
 static const size_t SCRATCH_SIZE_MAX = (size_t)1 << 32;
 
@@ -395,41 +397,68 @@ mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
     }
 }
 
-/* A revision that is older than the log might be an ancestor, whose primitives were removed on
- * purpose. An earlier conflict counts as known, so that a second node with it changes nothing. */
-static void
-known_drop(const struct mu_state *state, struct mu_removed *foreign, uint64_t index)
+static bool
+is_mentioned(struct mu_arena *arena, const char *xml, const char *id)
 {
+    return strstr(xml, mu_text_make(arena, "\"%s\"", id)) ||
+           strstr(xml, mu_text_make(arena, "'%s'", id));
+}
+
+/* Returns false if 'xml' must be parsed, but is damaged or exceeds the budget. */
+static bool
+configured_drop(struct mu_arena *arena, struct mu_span xml, struct mu_removed *list, size_t *budget)
+{
+    const char *text = mu_arena_strndup(arena, (const char *)xml.data, xml.size);
+    const struct mu_config *config;
+
+    if (!MU_ANY(item, list->items, list->count, is_mentioned(arena, text, item->resource))) {
+        return true;
+    }
+    config = xml.size <= *budget ? mu_earlier_parse(arena, xml) : NULL;
+    if (!config) {
+        return false;
+    }
+    *budget -= xml.size;
+    MU_KEEP_IF(item, list->items, list->count,
+               mu_config_find_resource(config, item->resource) == MU_CONFIG_NONE);
+    return true;
+}
+
+/* An earlier conflict counts as known, so that a second node with it changes nothing. */
+bool
+mu_removed_drop_known(const struct mu_state *state, struct mu_removed *foreign, uint64_t index)
+{
+    const struct mu_revisions *log = &state->revisions;
     size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
+    struct mu_span xml = state->config_xml;
+    struct mu_arena steps[2]; /* One holds the base of a delta, the other its target. */
     bool is_covered = false;
-    struct mu_arena arena;
 
-    mu_arena_init(&arena, SCRATCH_SIZE_MAX);
-    for (uint32_t i = state->revisions.count; i-- > 0 && foreign->count > 0;) {
-        const struct mu_revision *revision = &state->revisions.items[i];
-        const struct mu_config *config = mu_earlier_read(&arena, state, revision, &budget);
+    mu_arena_init(&steps[0], SCRATCH_SIZE_MAX);
+    mu_arena_init(&steps[1], SCRATCH_SIZE_MAX);
+    for (uint32_t i = log->count; i-- > 0 && foreign->count > 0 && !is_covered;) {
+        const struct mu_revision *revision = &log->items[i];
+        struct mu_arena *arena = &steps[i % 2];
 
-        if (!config) {
+        mu_arena_reset(arena);
+        if (!mu_revision_has_content(state, revision) ||
+            (i + 1 < log->count &&
+             mu_delta_apply(arena, xml, revision->delta, MU_CONFIG_SIZE_MAX, &xml) < 0) ||
+            !configured_drop(arena, xml, foreign, &budget)) {
             break;
         }
         is_covered = revision->index <= index;
-        for (uint32_t k = foreign->count; k-- > 0;) {
-            if (mu_config_find_resource(config, foreign->items[k].resource) != MU_CONFIG_NONE) {
-                foreign->items[k] = foreign->items[--foreign->count];
-            }
-        }
-        mu_arena_reset(&arena);
     }
-    mu_arena_done(&arena);
-    foreign->count = is_covered ? foreign->count : 0;
+    mu_arena_done(&steps[0]);
+    mu_arena_done(&steps[1]);
+    return is_covered;
 }
 
 void
-mu_removed_adopt(struct mu_state *state, struct mu_removed *foreign, uint64_t index)
+mu_removed_adopt(struct mu_state *state, const struct mu_removed *foreign)
 {
     struct mu_removed list = {NULL, state->removed_count};
 
-    known_drop(state, foreign, index);
     list.items = mu_arena_new(state->arena, struct mu_state_removed,
                               (size_t)list.count + foreign->count + 1);
     for (uint32_t i = 0; i < list.count; i++) {

@@ -33,9 +33,16 @@ struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config
 void mu_removed_remember(struct mu_state *state,
                          const struct mu_removed *former);
 
-/* 'foreign' are primitives of revision 'index' of another history. Reduces them to those that the
- * log proves were never configured here, and adds these to the list of 'state'. */
-void mu_removed_adopt(struct mu_state *state, struct mu_removed *foreign, uint64_t index);
+/* 'foreign' are primitives of a history that forked after revision 'index'. Drops those that were
+ * configured here then or later. Returns true if the log proves that the others were not. */
+bool mu_removed_drop_known(const struct mu_state *state, struct mu_removed *foreign,
+                           uint64_t index);
+
+/* Adds 'foreign' to the list of 'state'. */
+void mu_removed_adopt(struct mu_state *state, const struct mu_removed *foreign);
+
+/* A member's transient attribute: the result of mu_apply_remote_find_unfenced(). */
+#define MU_REMOVED_STRAYS_ATTRIBUTE "muster-unknown-remotes"
 
 /* Returns on 'arena' those of the list of 'state' that are not stopped yet, as
  * many as fit into about 'size_max' bytes. */

@@ -18,6 +18,7 @@
 #include "model/params.h"
 #include "replica/fence.h"
 #include "replica/fence_lease.h"
+#include "replica/removed.h"
 #include "replica/safety.h"
 #include "show/diagnostic.h"
 #include "show/hazard.h"
@@ -437,6 +438,28 @@ add_lost_jobs(struct report *report, const struct mu_state_node *node)
 }
 
 static void
+add_strays(struct report *report, const struct mu_state_node *node)
+{
+    const char *names = mu_state_get_attribute(node, MU_REMOVED_STRAYS_ATTRIBUTE);
+
+    if (names && !node->is_remote) {
+        add(report,
+            &(struct mu_diagnostic){
+                .severity = MU_SEVERITY_WARNING,
+                .object = node->name,
+                .message = mu_text_make(report->arena,
+                                        "the node rejoined with remote nodes that the cluster "
+                                        "lacks (%s); they might run resources a second time",
+                                        names),
+                .detail = mu_text_make(report->arena,
+                                       "power them off, unless you removed them; see ONE NODE LEFT "
+                                       "in muster-recovery(7); to dismiss, run: muster node "
+                                       "status-attr %s delete " MU_REMOVED_STRAYS_ATTRIBUTE,
+                                       node->name)});
+    }
+}
+
+static void
 add_nodes(struct report *report)
 {
     const struct mu_state *state = report->sight->state;
@@ -495,6 +518,7 @@ add_nodes(struct report *report)
             add_pending_request(report, node);
             add_reset(report, node);
             add_lost_jobs(report, node);
+            add_strays(report, node);
             continue;
         }
         add(report, &problem);
