@@ -181,13 +181,31 @@ has_lease_majority(const struct mu_core *core)
     return !site || lead > 0;
 }
 
+/* Tells whether the tie-breaker, the witness or the disks can make up for the missing nodes. */
+static bool
+may_get_lease(const struct mu_core *core)
+{
+    const struct mu_guard_order *order = core->arming.order;
+    bool marks[MU_GUARD_VOTERS_MAX] = {false};
+
+    if (!order || order->terms.voters_count == 0 || core->arming.has_lacked_lease) {
+        return false;
+    }
+    for (uint32_t i = 0; i < order->terms.voters_count; i++) {
+        uint32_t id = order->terms.voters[i].id;
+
+        marks[i] = id == MU_GUARD_WITNESS_ID || mu_state_find_member(&core->state, id);
+    }
+    return order->terms.disks_count > 0 || mu_guard_is_majority(&order->terms, marks);
+}
+
 /* A minority is also forced in order to repair its fencing, while the others might still run.
  * Half of the nodes with a quorum device need a forced start only for their leases. */
 static bool
 is_forced(const struct mu_core *core)
 {
     return (core->state.is_forced || core->force.is_unblocked ||
-            (core->force.is_applied && !has_lease_majority(core))) &&
+            (core->force.is_applied && !has_lease_majority(core) && !may_get_lease(core))) &&
            others_count(core, false) == 0;
 }
 
@@ -343,6 +361,8 @@ mu_arming_prepare(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
 
+    arming->has_lacked_lease |= arming->report && arming->report->state == MU_GUARD_NO_LEASE;
+    arming->has_lacked_lease &= core->force.is_applied;
     arming->was_complete &= core->state.had_quorum;
     if (core->phase == MU_CORE_ACTIVE) {
         arming->was_complete |= core->state.is_complete;

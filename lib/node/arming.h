@@ -44,6 +44,7 @@ struct mu_core_arming {
     bool is_work_current;
     uint64_t work_version;      /* Of the state from which 'work' was derived. */
     struct mu_instant work_due; /* It is not derived again before. */
+    bool has_lacked_lease;      /* At some time since the current forced start. */
     bool was_complete;          /* The state has had all that was ever acknowledged. */
 
     uint64_t awaited_lease_id; /* For which a message is on its way round the ring. */
