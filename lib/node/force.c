@@ -162,8 +162,19 @@ quorum_unblock(struct mu_core *core)
 void
 mu_force_note_applied(struct mu_core *core)
 {
-    core->force.is_applied = true;
-    core->force.applied_view = core->state.view;
+    struct mu_core_force *force = &core->force;
+
+    force->absent_count = 0;
+    for (uint32_t i = 0; i < core->state.nodes_count; i++) {
+        const struct mu_state_node *node = &core->state.nodes[i];
+
+        if (mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN &&
+            force->absent_count < MU_MEMBERS_COUNT_MAX) {
+            force->absent_ids[force->absent_count++] = node->id;
+        }
+    }
+    force->is_applied = true;
+    force->applied_view = core->state.view;
     quorum_unblock(core);
 }
 
@@ -279,6 +290,8 @@ mu_force_consider(struct mu_core *core)
         core->force.applied_view = state->view;
         (void)force_enqueue(core, (struct mu_request){.user = "musterd"}, absent_list(core));
     }
+    MU_KEEP_IF(id, core->force.absent_ids, core->force.absent_count,
+               !mu_state_find_member(state, *id));
     if (!state->is_complete &&
         (state->proposal.is_present || state->jobs.jobs_count > 0) &&
         mu_view_coordinator(core) == core->node_id) {

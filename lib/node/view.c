@@ -356,8 +356,9 @@ split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello 
                       node->name)
             ->kind = MU_LOG_SPLIT_BRAIN;
         split_record(core, node_id,
-                     mu_state_epoch_generation(hello->state_epoch) !=
-                         mu_state_epoch_generation(core->state.epoch));
+                     MU_ANY(id, core->force.absent_ids, core->force.absent_count, *id == node_id) ||
+                         mu_state_epoch_generation(hello->state_epoch) !=
+                             mu_state_epoch_generation(core->state.epoch));
     }
 }
 
