@@ -305,10 +305,19 @@ static void
 flight_result(struct mu_core *core, const struct mu_core_exec *exec,
               const struct mu_link_done *done)
 {
+    struct mu_op_result result = mu_agents_make_result(core, &done->result);
+
+    /* Without reason codes, the agent's output would replace the timeout in the fencing history. */
+    if (exec->kind == MU_CORE_EXEC_FENCE && result.end == MU_OP_END_TIMEOUT && *result.reason &&
+        mu_state_level(&core->state) < MU_FEATURE_REASON_CODES) {
+        result.reason = mu_reason_describe(
+            &core->scratch,
+            (struct mu_failure_reason){MU_FAILURE_TIMEOUT, result.exec_ms, result.reason});
+    }
     mu_execution_report(core, &(struct mu_body_result){
                                   .op_id = exec->op_id,
                                   .attempt = exec->attempt,
-                                  .result = mu_agents_make_result(core, &done->result),
+                                  .result = result,
                                   .params_digest = exec->params_digest,
                                   .parts = done->params && exec->op.interval_ms == 0
                                                ? mu_execution_make_parts(core, done)
