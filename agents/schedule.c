@@ -39,7 +39,7 @@ enum {
 
 enum {
     POLL_MS = 20,
-    PATIENCE_MS = 2000,
+    WAIT_MS = 2000,
     ARENA_SIZE_MAX = 64 << 20,
 };
 
@@ -212,7 +212,7 @@ lock_take(const char *path)
 
 /* Becomes the process that waits; a byte on 'ready' tells that it has the lock. */
 static _Noreturn void
-become(struct agent *agent, int ready)
+timer_process_run(struct agent *agent, int ready)
 {
     openlog("muster-schedule", LOG_PID, LOG_DAEMON);
     if (!lock_take(agent->locks[0])) {
@@ -251,7 +251,7 @@ start(struct agent *agent)
                       strerror(-pid));
     }
     if (pid == 0) {
-        become(agent, ends[1]);
+        timer_process_run(agent, ends[1]);
     }
     (void)close(ends[1]);
     size = read(ends[0], &byte, 1);
@@ -269,7 +269,7 @@ stop(const struct agent *agent)
     pid_t pid;
 
     for (int waited_ms = 0; (pid = timer_find(agent)) > 0; waited_ms += POLL_MS) {
-        (void)kill(pid, waited_ms < PATIENCE_MS ? SIGTERM : SIGKILL);
+        (void)kill(pid, waited_ms < WAIT_MS ? SIGTERM : SIGKILL);
         mu_schedule_loop_pause(POLL_MS);
     }
     for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {

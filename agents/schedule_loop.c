@@ -41,9 +41,9 @@ mu_schedule_loop_pause(int64_t span_ms)
 /* Asks until there is a result, and logs each refusal once. Takes the reference; returns a
  * new one. */
 static json_t *
-ask(const struct loop *loop, json_t *request)
+daemon_request(const struct loop *loop, json_t *request)
 {
-    char told[MU_ERRBUF_SIZE] = "";
+    char last_logged[MU_ERRBUF_SIZE] = "";
 
     for (;;) {
         struct mu_connection *ipc = NULL;
@@ -62,8 +62,8 @@ ask(const struct loop *loop, json_t *request)
             return result;
         }
         text = mu_field_text(json_object_get(answer, "error"), "text");
-        if (text && strncmp(text, told, sizeof(told) - 1) != 0) {
-            (void)mu_text_format(told, sizeof(told), "%s", text);
+        if (text && strncmp(text, last_logged, sizeof(last_logged) - 1) != 0) {
+            (void)mu_text_format(last_logged, sizeof(last_logged), "%s", text);
             syslog(LOG_WARNING, "schedule \"%s\": %s", loop->timer->series, text);
         }
         json_decref(answer);
@@ -72,7 +72,7 @@ ask(const struct loop *loop, json_t *request)
 }
 
 static void
-refresh(struct loop *loop)
+jobs_refresh(struct loop *loop)
 {
     const json_t *rows;
     const json_t *newest;
@@ -80,7 +80,7 @@ refresh(struct loop *loop)
 
     json_decref(loop->answer);
     loop->answer =
-        ask(loop, json_pack("{s:s, s:s}", "request", "jobs", "schedule", loop->timer->series));
+        daemon_request(loop, json_pack("{s:s, s:s}", "request", "jobs", "schedule", loop->timer->series));
     rows = json_object_get(loop->answer, "series");
     newest = json_object_get(loop->answer, "newest_due_ms");
     calendar = mu_field_text(json_array_get(rows, 0), "calendar");
@@ -107,7 +107,7 @@ submit(const struct loop *loop, struct mu_schedule_submission submission)
         (void)json_object_set_new(job, "next_due_ms", json_integer(submission.next_due_ms));
         (void)json_object_set_new(job, "calendar", json_string(loop->timer->calendar));
     }
-    json_decref(ask(loop, request));
+    json_decref(daemon_request(loop, request));
 }
 
 /* Continues in the other form if the schedule has become a clone, or has ceased to be one. The
@@ -124,7 +124,7 @@ form_change(struct loop *loop)
     loop->form = loop->other_form;
     loop->other_form = former;
     loop->timer->series = loop->form.series;
-    refresh(loop);
+    jobs_refresh(loop);
     mu_schedule_timer_start(loop->timer, loop->has_series ? &loop->series : NULL,
                             loop->timer->next_s * 1000 - 1);
     return true;
@@ -138,14 +138,14 @@ serve(struct loop *loop)
     char due[MU_TIME_SIZE];
     bool is_missed;
 
-    refresh(loop);
+    jobs_refresh(loop);
     if (form_change(loop)) {
         return;
     }
     is_missed = mu_schedule_timer_is_missed(loop->timer, mu_clock_wall_ms());
     while (loop->is_busy && loop->timer->schedule->is_queued && !is_missed) {
         mu_schedule_loop_pause(RETRY_MS);
-        refresh(loop);
+        jobs_refresh(loop);
     }
     submission = mu_schedule_timer_fire(loop->timer, mu_clock_wall_ms());
     submission.is_left_out = is_missed || loop->is_busy;
@@ -162,7 +162,7 @@ serve(struct loop *loop)
 static bool
 confirm(struct loop *loop)
 {
-    refresh(loop);
+    jobs_refresh(loop);
     if (strcmp(loop->series.calendar, loop->timer->calendar) == 0) {
         return true;
     }
@@ -180,7 +180,7 @@ mu_schedule_loop_run(struct mu_schedule_timer *timer,
     int64_t started_ms = mu_clock_wall_ms();
     bool is_confirmed = false;
 
-    refresh(&loop);
+    jobs_refresh(&loop);
     mu_schedule_timer_start(timer, loop.has_series ? &loop.series : NULL, started_ms);
     if (!mu_schedule_timer_is_due(timer, started_ms)) {
         submit(&loop, mu_schedule_timer_announce(timer));

@@ -33,7 +33,7 @@ mu_schedule_runs_find_holder(const char *path)
 
 /* Whether the order in the file 'path' belongs to 'series'. */
 static bool
-is_own(const char *series, const char *path)
+belongs_to_series(const char *series, const char *path)
 {
     unsigned char *bytes = malloc(ORDER_SIZE_MAX);
     ssize_t size = bytes ? mu_file_read(path, 0, bytes, ORDER_SIZE_MAX) : 0;
@@ -65,7 +65,7 @@ mu_schedule_runs_stop(const char *jobs, const char *series)
         const char *path = mu_text_make(&arena, "%s/%s/%s", jobs, entry->d_name, MU_JOB_RUN_ORDER);
         pid_t parent = entry->d_name[0] == '.' ? 0 : mu_schedule_runs_find_holder(path);
 
-        if (parent > 0 && is_own(series, path)) {
+        if (parent > 0 && belongs_to_series(series, path)) {
             (void)kill(parent, SIGTERM);
             count++;
         }

@@ -177,8 +177,8 @@ static void
 node_reply_take(struct mu_driver *driver, const struct mu_effect_node_query *reply)
 {
     if (!reply->is_from_remote) {
-        mu_fence_watch_hear(driver->fence_watch, reply->node, reply->facts);
-        mu_readings_hear(driver->readings, reply->node, reply->facts);
+        mu_fence_watch_receive_reply(driver->fence_watch, reply->node, reply->facts);
+        mu_readings_receive_reply(driver->readings, reply->node, reply->facts);
     }
     if (reply->is_for_us &&
         (reply->is_from_remote || (!mu_job_lookups_take_reply(driver->lookups, reply) &&
@@ -272,7 +272,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_job_archiver_changed(driver->archiver);
         mu_readings_update(driver->readings);
         mu_api_track_operations(driver->api, mu_core_get_state(driver->core));
-        arm_by(&driver->stand, mu_alerts_look(driver->alerts, driver->core, &driver->zone));
+        arm_by(&driver->stand, mu_alerts_scan_state(driver->alerts, driver->core, &driver->zone));
         arm_once(&driver->changed, CHANGED_DELAY_MS);
         arm_once(&driver->job_check, CHANGED_DELAY_MS);
         break;
@@ -335,7 +335,7 @@ mu_driver_step(struct mu_driver *driver, struct mu_event *event)
     event->now = driver->now;
     event->wall_ms = mu_clock_wall_ms();
     if (mu_instant_is_due(driver->zone_due, driver->now)) {
-        mu_zone_here(event->wall_ms, &driver->zone);
+        mu_zone_read_local(event->wall_ms, &driver->zone);
         driver->zone_due = mu_instant_after(driver->now, ZONE_MS);
     }
     event->zone = &driver->zone;
@@ -482,7 +482,7 @@ static void
 frame_send(const struct mu_driver *driver, uint64_t client, enum mu_frame_kind kind,
            struct mu_mapping_text text)
 {
-    if (!mu_asks_send(driver->asks, client, kind, text)) {
+    if (!mu_remote_clients_send_reply(driver->asks, client, kind, text)) {
         mu_ipc_send_mapped(driver->ipc, client, kind, text);
     }
 }
@@ -504,7 +504,7 @@ api_disconnect(void *context, uint64_t client, const char *cause)
 {
     const struct mu_driver *driver = context;
 
-    if (!mu_asks_disconnect(driver->asks, client)) {
+    if (!mu_remote_clients_disconnect(driver->asks, client)) {
         mu_ipc_disconnect(driver->ipc, client, cause);
     }
 }
@@ -639,7 +639,7 @@ api_ring_facts(void *context)
 }
 
 static void
-api_observe(void *context, const struct mu_sight *sight)
+api_observe(void *context, const struct mu_status_context *sight)
 {
     const struct mu_driver *driver = context;
 
@@ -675,7 +675,7 @@ static const struct mu_snapshot *
 snapshot_take(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
 {
     const struct mu_driver *driver = user;
-    const struct mu_sight sight = {.state = mu_core_get_state(driver->core),
+    const struct mu_status_context sight = {.state = mu_core_get_state(driver->core),
                                    .readings = api_readings(user)};
     json_t *hazards = mu_hazard_build(&sight, arena);
 
@@ -807,7 +807,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .outlook = api_outlook,
         .outlook_refresh = api_outlook_refresh,
         .readings = api_readings,
-        .is_deaf = api_is_deaf,
+        .is_lease_expired = api_is_deaf,
         .ring_facts = api_ring_facts,
         .observe = api_observe,
         .replay = api_replay,
@@ -824,7 +824,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
     driver->outlook = mu_resilience_new(&outlook);
     driver->procedures = mu_procedure_runner_new(&(struct mu_procedure_runner_config){
         driver->config.loop, driver->core, snapshot_take, api_job, api_submit, on_changed, driver});
-    driver->asks = mu_asks_new(driver->config.loop, &handler, driver->core);
+    driver->asks = mu_remote_clients_new(driver->config.loop, &handler, driver->core);
     driver->api = mu_api_new(&host);
     if (!driver->api || !driver->outlook) {
         mu_errbuf_set(err, "out of memory");
@@ -1045,7 +1045,7 @@ on_stand(void *user)
     struct mu_driver *driver = user;
 
     if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE) {
-        struct mu_alert_stand stand = mu_api_stand(driver->api);
+        struct mu_alert_health stand = mu_api_stand(driver->api);
 
         arm_by(&driver->stand, mu_alerts_compare(driver->alerts, driver->core,
                                                  &driver->zone, &stand));
@@ -1173,7 +1173,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_load_sampler_free(driver->sampler);
     mu_guard_link_free(driver->guard);
     mu_transport_free(driver->transport);
-    mu_asks_free(driver->asks);
+    mu_remote_clients_free(driver->asks);
     mu_ipc_free(driver->ipc);
     mu_api_free(driver->api);
     mu_event_log_close(driver->journal);

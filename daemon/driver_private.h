@@ -26,7 +26,7 @@ struct mu_driver {
     struct mu_ring_facts *ring_facts;
     struct mu_ipc *ipc;
     struct mu_api *api;
-    struct mu_asks *asks;
+    struct mu_remote_clients *asks;
     struct mu_transport *transport;
     struct mu_event_log *journal;
     struct mu_recording *recording;

@@ -84,7 +84,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
 }
 
 static void
-map_tell(struct mu_driver *driver, const struct mu_ring_map *map)
+nodelist_event_send(struct mu_driver *driver, const struct mu_ring_map *map)
 {
     mu_driver_step(driver, &(struct mu_event){
                             .type = MU_EVENT_NODELIST,
@@ -109,7 +109,7 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
     if (mu_ring_map_find(map, driver->node_id)) {
         mu_exec_node_set(driver->exec, mu_ring_map_find(map, driver->node_id), driver->node_id);
     }
-    map_tell(driver, map);
+    nodelist_event_send(driver, map);
     mu_loop_timer_arm(
         &driver->again,
         mu_instant_after(mu_clock_now(),
@@ -146,7 +146,7 @@ mu_driver_ring_refresh_identity(struct mu_driver *driver)
         const struct mu_keyring keyring = mu_driver_get_keyring(driver);
 
         mu_identity_refresh(driver->config.settings->state_folder, &driver->identity);
-        mu_keyring_remember(&keyring);
+        mu_keyring_save_secret(&keyring);
     }
 }
 
@@ -165,7 +165,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         state_retire(driver, why.text);
         return;
     }
-    mu_keyring_remember(&keyring);
+    mu_keyring_save_secret(&keyring);
     if (driver->is_booted &&
         strcmp(driver->cluster_name, map->cluster_name) != 0) {
         driver->is_renamed = true;
@@ -209,7 +209,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
     if (!driver->is_renamed &&
         mu_digest_is_equal(map_digest(map), driver->map_digest)) {
         mu_log(MU_TRACE_INFO, "the Corosync nodelist is unchanged");
-        map_tell(driver, map); /* The quorum options may have changed. */
+        nodelist_event_send(driver, map); /* The quorum options may have changed. */
         return;
     }
     map_change(driver, map);
@@ -297,7 +297,7 @@ mu_driver_ring_open(struct mu_driver *driver, struct mu_errbuf *err)
 
 /* Whether the nodes that the cluster speaks of are those of the map. */
 static bool
-is_map_taken(const struct mu_driver *driver)
+is_nodelist_applied(const struct mu_driver *driver)
 {
     const struct mu_state *state = mu_core_get_state(driver->core);
     struct mu_node_id_name nodes[MU_MEMBERS_COUNT_MAX];
@@ -318,7 +318,7 @@ mu_driver_ring_check_nodelist(void *user)
 {
     const struct mu_driver *driver = user;
 
-    if (!driver->is_renamed && is_map_taken(driver)) {
+    if (!driver->is_renamed && is_nodelist_applied(driver)) {
         return;
     }
     mu_log(MU_TRACE_WARNING, "restarting musterd to apply the new Corosync "

@@ -148,7 +148,7 @@ daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
         .loop = loop,
         .settings = settings,
         .boot_id = boot_id,
-        .incarnation = mu_startup_draw_incarnation(),
+        .incarnation = mu_startup_generate_incarnation(),
     };
 
     error = mu_startup_read_boot_id(boot_id, &err);

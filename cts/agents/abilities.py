@@ -3,7 +3,7 @@
 """Write abilities.xml anew: what the fence agents of this machine can do.
 
 Each agent is asked for its metadata, and for nothing else. Of the answer stay
-the actions and the parameters that name a node; test_ability says what Muster
+the actions and the parameters that name a node; test_fence_caps says what Muster
 makes of them, with abilities.txt.
 
 usage: abilities.py [FOLDER] >abilities.xml     FOLDER has the agents: /usr/sbin

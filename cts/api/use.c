@@ -20,7 +20,7 @@ need(bool is_so, const char *what)
 #define NEED(condition) need(condition, #condition)
 
 static void
-look_at(const struct muster_value *answer)
+inspect(const struct muster_value *answer)
 {
     char *text = muster_write(muster_get(answer, "c"));
 
@@ -53,7 +53,7 @@ main(void)
     NEED(muster_set_flag(request, "flag", true) == 0);
     NEED(muster_set_text(request, "id", "\xff") == -EINVAL);
     NEED(muster_ask(muster, request, ENOUGH_MS, &answer) == 0);
-    look_at(answer);
+    inspect(answer);
     muster_free(answer);
 
     /* An event that came before the answer is kept. */

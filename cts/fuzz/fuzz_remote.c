@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/panic.h"
-#include "remote/ask.h"
+#include "remote/api_frame.h"
 #include "remote/remote.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -48,14 +48,14 @@ frame_check(struct mu_arena *arena, struct mu_span bytes, struct mu_link_frame *
 static void
 payload_check(struct mu_arena *arena, struct mu_span bytes)
 {
-    struct mu_ask_chunk chunk;
-    struct mu_ask ask;
+    struct mu_api_frame_chunk chunk;
+    struct mu_api_frame ask;
 
-    if (mu_ask_decode(arena, bytes, &ask)) {
-        mu_assert(mu_ask_encode(arena, &ask).size == bytes.size);
+    if (mu_api_frame_decode(arena, bytes, &ask)) {
+        mu_assert(mu_api_frame_encode(arena, &ask).size == bytes.size);
     }
-    if (mu_ask_decode_chunk(bytes, &chunk)) {
-        mu_assert(mu_ask_encode_chunk(arena, &chunk).size == bytes.size);
+    if (mu_api_frame_decode_chunk(bytes, &chunk)) {
+        mu_assert(mu_api_frame_encode_chunk(arena, &chunk).size == bytes.size);
     }
 }
 

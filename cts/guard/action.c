@@ -23,9 +23,9 @@ static void
 one_way(struct machine *machine, const struct action *action)
 {
     uint32_t self = 1U << machine->index;
-    bool is_deaf = world_chance(50);
+    bool is_lease_expired = world_chance(50);
 
-    network_cut(is_deaf ? action->other : self, is_deaf ? self : action->other,
+    network_cut(is_lease_expired ? action->other : self, is_lease_expired ? self : action->other,
                 action->duration_ms);
 }
 
@@ -213,7 +213,7 @@ change(struct machine *machine, const struct action *action)
     const struct config *config = &world.config;
 
     config_change(&world.config);
-    world_tell(NULL, "on %d, %u nodes, witness %u, key %u, %u disks from %u, outage %lld ms",
+    world_trace(NULL, "on %d, %u nodes, witness %u, key %u, %u disks from %u, outage %lld ms",
                config->is_on, config->nodes_count, config->witness, config->key,
                config->disks_count, config->first_disk, (long long)config->outage_ms);
     if (config->witness != 0) {
@@ -308,7 +308,7 @@ action_perform(const struct action *action)
         world.now_ms < machine->calm_ms) {
         action_plan(machine->calm_ms - world.now_ms, *action);
     } else if (action->machine < NODES_MAX || !kinds[action->type].is_for_nodes) {
-        world_tell(machine, "* %s (%#x, %lld ms)", kinds[action->type].name,
+        world_trace(machine, "* %s (%#x, %lld ms)", kinds[action->type].name,
                    action->other & ((1U << MACHINES_MAX) - 1), (long long)action->duration_ms);
         kinds[action->type].perform(machine, action);
     }
@@ -319,7 +319,7 @@ action_repair_all(void)
 {
     struct network *network = &world.network;
 
-    world_tell(NULL, "* repair all");
+    world_trace(NULL, "* repair all");
     *network = (struct network){.links_count = network->links_count};
     world.config.is_on = true;
     for (uint32_t i = 0; i < MACHINES_MAX; i++) {

@@ -91,8 +91,8 @@ order_deliver(struct machine *machine, const struct brief *brief)
         }
     }
     if (order.work != MU_GUARD_WORK_UNKNOWN) {
-        machine->is_told_empty = order.work == MU_GUARD_WORK_NONE;
-        machine->is_empty &= machine->is_told_empty;
+        machine->has_sent_empty = order.work == MU_GUARD_WORK_NONE;
+        machine->is_empty &= machine->has_sent_empty;
     }
     machine_step(machine, (struct mu_guard_event){.type = MU_GUARD_EVENT_ORDER, .order = &order});
 }
@@ -122,7 +122,7 @@ daemon_order(struct machine *machine)
     }
     daemon->order_number++;
     if (work != daemon->work) {
-        world_tell(machine, "musterd: work is %s", work == MU_GUARD_WORK_SOME ? "some" : "none");
+        world_trace(machine, "musterd: work is %s", work == MU_GUARD_WORK_SOME ? "some" : "none");
         daemon->some_number = daemon->order_number;
         daemon->work = work;
     }
@@ -173,7 +173,7 @@ proof_check(struct machine *executor, const struct mu_guard_proof *proof, struct
 {
     struct fencing *fencing = &executor->daemon.fencings[target->index];
 
-    world_tell(executor, "fencing of %s: %s", target->name, proof->reason);
+    world_trace(executor, "fencing of %s: %s", target->name, proof->reason);
     fencing->has_failed = proof->verdict == MU_GUARD_FAILED;
     if (proof->verdict != MU_GUARD_PROVEN) {
         return;
@@ -195,7 +195,7 @@ daemon_take_report(struct machine *machine)
     struct summary *summary = mu_arena_new(&world.arena, struct summary, 1);
 
     mu_guard_make_report(machine->guard, &world.arena, &report);
-    world_tell(machine, "report: state %u, bound %d, holding %d, lease %u, lapsed %d; %s",
+    world_trace(machine, "report: state %u, bound %d, holding %d, lease %u, lapsed %d; %s",
                report.state, report.is_bound, report.is_holding, (unsigned)(report.lease_id % 1000),
                report.has_lapsed, report.problem);
     for (uint32_t i = 0; i < report.proofs_count; i++) {
@@ -224,7 +224,7 @@ launch_consider(struct machine *machine)
     if (machine->guard
             ? daemon->report.is_holding && daemon->report.order_number >= daemon->some_number
             : !daemon->is_launch_void && !mu_guard_is_record_bound(machine->record)) {
-        world_tell(machine, "work starts");
+        world_trace(machine, "work starts");
         if (daemon->is_launch_void) {
             world_fail(machine, "unsafe: work that was decided before a fencing starts after it");
         }

@@ -39,7 +39,7 @@ process_end(struct machine *machine, bool feeds)
     machine->writing = (struct mu_span){0};
     machine->effects.count = 0;
     machine->has_answer = false;
-    machine->is_told_empty = machine->is_empty;
+    machine->has_sent_empty = machine->is_empty;
     machine->stalled_ms = machine->timer_ms = 0;
     daemon_reconnect(machine);
 }
@@ -49,7 +49,7 @@ process_start(struct machine *machine)
 {
     bool is_witness = machine->index >= NODES_MAX;
 
-    world_tell(machine, "the guard starts");
+    world_trace(machine, "the guard starts");
     machine->guard = mu_guard_new();
     machine_step(machine,
                  (struct mu_guard_event){
@@ -67,7 +67,7 @@ machine_boot(struct machine *machine)
         return;
     }
     machine->is_on = true;
-    machine->is_empty = machine->is_told_empty = true;
+    machine->is_empty = machine->has_sent_empty = true;
     machine->booted_ms = world.now_ms;
     world_post(EVENT_START, machine, world_between(0, 50), NULL);
     if (machine->index < NODES_MAX) {
@@ -91,7 +91,7 @@ void
 machine_crash(struct machine *machine, int64_t restart_ms)
 {
     if (machine->guard) {
-        world_tell(machine, "the guard crashes");
+        world_trace(machine, "the guard crashes");
         process_end(machine, machine->watchdog.is_unkept);
         world_post(EVENT_START, machine, restart_ms, NULL);
     }
@@ -108,7 +108,7 @@ machine_pause(struct machine *machine, int64_t duration_ms)
 static void
 reset_check(struct machine *machine, const char *cause)
 {
-    world_tell(machine, "RESET: %s", cause);
+    world_trace(machine, "RESET: %s", cause);
     if (machine->is_empty && !machine->watchdog.is_lost) {
         world_fail(machine, "needless reset of an empty node: %s", cause);
     } else if (world.spared & (1U << machine->index)) {
@@ -207,7 +207,7 @@ store_finish(struct machine *machine)
 static void
 process_exit(struct machine *machine)
 {
-    world_tell(machine, "the guard exits");
+    world_trace(machine, "the guard exits");
     process_end(machine, machine->watchdog.is_unkept || world_chance(50));
     if (!machine->is_halting) {
         world_post(EVENT_START, machine, machine->restart_ms, NULL);
@@ -248,7 +248,7 @@ effect_perform(struct machine *machine, const struct mu_guard_effect *effect)
         daemon_take_report(machine);
         break;
     case MU_GUARD_EFFECT_TRACE:
-        world_tell(machine, "| %s", effect->trace.text);
+        world_trace(machine, "| %s", effect->trace.text);
         break;
     case MU_GUARD_EFFECT_EXIT:
         process_exit(machine);
@@ -291,7 +291,7 @@ trap_spring(struct machine *machine)
         return false;
     }
     trap->is_set = false;
-    world_tell(machine, "the guard stops for %lld ms before an effect of type %u",
+    world_trace(machine, "the guard stops for %lld ms before an effect of type %u",
                (long long)trap->duration_ms, trap->before);
     if (world.is_rough && world_chance(60)) {
         action_plan(trap->duration_ms + world_between(2, 20),
@@ -328,7 +328,7 @@ machine_resume(struct machine *machine)
             machine->has_answer = false;
             guard_step(machine, &machine->answer);
         } else {
-            machine->is_empty = machine->is_told_empty;
+            machine->is_empty = machine->has_sent_empty;
             return;
         }
     }

@@ -484,7 +484,7 @@ scenario_begin(uint64_t seed)
     config->outage_ms = outages_ms[world_below(sizeof(outages_ms) / sizeof(outages_ms[0]))];
     config->disks_count = world_chance(world.nodes_count == 2 ? 55 : 25) ? 1 + world_below(3) : 0;
     config->witness = world_chance(15) || (world.nodes_count == 2 && config->disks_count == 0);
-    world_tell(NULL, "%s: %u nodes, witness %u, %u disks, outage %lld ms", run.scenario->name,
+    world_trace(NULL, "%s: %u nodes, witness %u, %u disks, outage %lld ms", run.scenario->name,
                config->nodes_count, config->witness, config->disks_count,
                (long long)config->outage_ms);
     for (uint32_t i = 0; i < MACHINES_MAX; i++) {

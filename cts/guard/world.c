@@ -37,7 +37,7 @@ world_chance(uint32_t percent)
 }
 
 void
-world_tell(const struct machine *machine, const char *format, ...)
+world_trace(const struct machine *machine, const char *format, ...)
 {
     va_list args;
 

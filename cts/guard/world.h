@@ -147,7 +147,7 @@ struct machine {
     struct mu_guard_effects effects; /* Those that are not performed yet. */
     struct mu_guard_event answer;
     bool has_answer;
-    bool is_told_empty;
+    bool has_sent_empty;
     int64_t stalled_ms;
     int64_t stepped_ms;
     int64_t calm_ms; /* After a late keepalive, the protocol assumes no fault until then. */
@@ -210,7 +210,7 @@ int64_t world_between(int64_t least, int64_t most);
 uint32_t world_below(uint32_t bound);
 bool world_chance(uint32_t percent);
 MU_PRINTF(2, 3)
-void world_tell(const struct machine *machine, const char *format, ...);
+void world_trace(const struct machine *machine, const char *format, ...);
 MU_PRINTF(2, 3)
 void world_fail(const struct machine *machine, const char *format, ...);
 

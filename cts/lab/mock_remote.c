@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "daemon/remote/listener.h"
 #include "model/status.h"
-#include "remote/ask.h"
+#include "remote/api_frame.h"
 #include "sys/clock.h"
 
 enum { BEAT_MS = 250, FLOOD_MS = 10, FLOOD_COUNT = 1000 };
@@ -44,7 +44,7 @@ frame_send(struct mu_link_frame frame)
 static void
 misbehave(void)
 {
-    static const struct mu_ask ask = {.user = "root", .request = "{\"request\":\"wait\"}"};
+    static const struct mu_api_frame ask = {.user = "root", .request = "{\"request\":\"wait\"}"};
     static uint64_t number = UINT32_MAX;
 
     for (unsigned i = 0; is_mode("flood") && i < FLOOD_COUNT; i++) {
@@ -52,7 +52,7 @@ misbehave(void)
     }
     for (unsigned i = 0; is_mode("requests") && i <= MU_ASK_CLIENTS_MAX; i++) {
         frame_send((struct mu_link_frame){
-            .type = MU_LINK_ASK, .number = ++number, .payload = mu_ask_encode(&arena, &ask)});
+            .type = MU_LINK_ASK, .number = ++number, .payload = mu_api_frame_encode(&arena, &ask)});
     }
     if (is_mode("unasked")) {
         frame_send((struct mu_link_frame){.type = MU_LINK_DONE, .number = ++number});

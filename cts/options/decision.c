@@ -19,7 +19,7 @@
 #include "drill/evaluate.h"
 #include "drill/json.h"
 #include "model/remote_salt.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 
 enum { FIRST_SUBMISSION_MS = 1000, NOW_MS = 121000 };
 
@@ -93,7 +93,7 @@ jobs_print(void)
         length, option, option + length + 1);
     struct mu_state_node *node;
     struct mu_job_entry *entries;
-    struct mu_job_scene scene;
+    struct mu_job_context scene;
     struct mu_errbuf err = {0};
     uint32_t count;
 
@@ -111,7 +111,7 @@ jobs_print(void)
         "%s", err.text);
     job_submit(&state, "ann", 0, FIRST_SUBMISSION_MS);
     job_submit(&state, "root", 5, NOW_MS);
-    scene = mu_job_scene_make(&state, NULL, NOW_MS, &world.arena);
+    scene = mu_job_context_make(&state, NULL, NOW_MS, &world.arena);
     count = mu_job_pick(&scene, &world.arena, 8, &entries);
     for (uint32_t i = 0; i < count; i++) {
         ck_assert_int_eq(entries[i].type, MU_JOB_ENTRY_GRANT);

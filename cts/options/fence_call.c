@@ -12,7 +12,7 @@
 #include "daemon/exec/agent_fence.h"
 #include "daemon/exec/exec.h"
 #include "doc/doc.h"
-#include "model/ability.h"
+#include "model/fence_caps.h"
 #include "model/acl.h"
 #include "model/config.h"
 #include "model/device.h"
@@ -62,7 +62,7 @@ asked_print(const char *option)
                      &cib, NULL) < 0) {
         return 1;
     }
-    (void)puts(mu_acl_is_asked(cib, &(struct mu_acl_user){"anna", ""}) ? "yes"
+    (void)puts(mu_acl_is_enforced(cib, &(struct mu_acl_user){"anna", ""}) ? "yes"
                                                                        : "no");
     mu_doc_free(cib);
     return 0;
@@ -82,8 +82,8 @@ main(int argc, char **argv)
                                     .params = params};
     struct mu_agent_context context = {
         .host = &host, .request = &effect, .marker = "m"};
-    struct mu_call_wish wish = {.type = "true", .params = params};
-    const struct mu_ability ability = {0}; /* It takes whatever it is told. */
+    struct mu_call_request request = {.type = "true", .params = params};
+    const struct mu_fence_caps caps = {0}; /* It takes whatever it is told. */
     struct mu_call calls[MU_CALLS_MAX];
     struct mu_agent_command command;
     struct mu_arena arena;
@@ -112,9 +112,9 @@ main(int argc, char **argv)
         params[effect.params_count++] = (struct mu_pair){argv[i], value + 1};
     }
     context.arena = &arena;
-    effect.op.name = wish.op_name = argv[1];
-    wish.params_count = effect.params_count;
-    count = mu_ability_calls(&ability, &wish, calls, &err);
+    effect.op.name = request.op_name = argv[1];
+    request.params_count = effect.params_count;
+    count = mu_fence_caps_plan_calls(&caps, &request, calls, &err);
     for (int i = 0; i < count; i++) {
         if (mu_agent_fence_command(&context, &calls[i], "outlet 3", &command,
                                    &err) < 0) {

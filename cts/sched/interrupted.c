@@ -15,7 +15,7 @@ struct lines {
     MU_VEC(const char *) items;
 };
 
-struct look {
+struct inspection {
     struct mu_arena *arena;
     const struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
@@ -30,18 +30,18 @@ meta_of(const struct mu_action *action, const char *name)
 
 /* Without the numbers of instances: they may change from plan to plan. */
 static const char *
-action_text(const struct look *look, const struct mu_action *action)
+action_text(const struct inspection *inspection, const struct mu_action *action)
 {
     const char *when = meta_of(action, "notify_type");
 
     return mu_text_make(
-        look->arena, "%s %s%s%s%s on %s every %lld ms",
+        inspection->arena, "%s %s%s%s%s on %s every %lld ms",
         mu_plan_word(action->task, action->op.name), when ? when : "",
         when ? " " : "", when ? meta_of(action, "notify_operation") : "",
         action->op.resource ? action->op.resource : "",
         action->node == MU_PLAN_NONE
             ? "no node"
-            : look->snapshot->status->nodes[action->node].name,
+            : inspection->snapshot->status->nodes[action->node].name,
         (long long)action->op.interval_ms);
 }
 
@@ -54,21 +54,21 @@ line_cmp(const void *a, const void *b)
 /* Tells whether 'action' probes the guest of the container that 'begun' starts. Such a probe is
  * planned only once the container counts as active. */
 static bool
-is_guest_probe(const struct look *look, const struct mu_action *action,
+is_guest_probe(const struct inspection *inspection, const struct mu_action *action,
                const struct mu_action *begun)
 {
     uint32_t guest = begun->task != MU_TASK_START || begun->primitive == MU_PLAN_NONE
                          ? MU_CONFIG_NONE
-                         : look->snapshot->config->resources[begun->primitive].guest_node;
+                         : inspection->snapshot->config->resources[begun->primitive].guest_node;
 
     return guest != MU_CONFIG_NONE && action->task == MU_TASK_MONITOR &&
            action->op.interval_ms == 0 &&
-           look->snapshot->status->nodes[action->node].config_node == guest;
+           inspection->snapshot->status->nodes[action->node].config_node == guest;
 }
 
 /* What 'plan' is still to do, once the action 'begun' of the first plan has begun. */
 static struct lines
-lines_make(const struct look *look, const struct mu_plan *plan, uint32_t begun)
+lines_make(const struct inspection *inspection, const struct mu_plan *plan, uint32_t begun)
 {
     struct lines lines = {0};
 
@@ -76,9 +76,9 @@ lines_make(const struct look *look, const struct mu_plan *plan, uint32_t begun)
         const struct mu_action *action = &plan->actions[i];
 
         if (action->kind != MU_ACTION_PSEUDO && !action->in_flight &&
-            action != &look->plan->actions[begun] &&
-            !is_guest_probe(look, action, &look->plan->actions[begun])) {
-            *mu_vec_add(look->arena, &lines.items) = action_text(look, action);
+            action != &inspection->plan->actions[begun] &&
+            !is_guest_probe(inspection, action, &inspection->plan->actions[begun])) {
+            *mu_vec_add(inspection->arena, &lines.items) = action_text(inspection, action);
         }
     }
     if (lines.items.count > 0) {
@@ -90,9 +90,9 @@ lines_make(const struct look *look, const struct mu_plan *plan, uint32_t begun)
 
 /* What was told before is in the plan as well, so that it is not forgotten. */
 static bool
-has_ended(const struct look *look, uint64_t op_id)
+has_ended(const struct inspection *inspection, uint64_t op_id)
 {
-    const struct mu_status *status = look->snapshot->status;
+    const struct mu_status *status = inspection->snapshot->status;
 
     for (uint32_t i = 0; i < status->notices_count; i++) {
         if (op_id != 0 && status->notices[i].op_id == op_id) {
@@ -114,14 +114,14 @@ is_first(const char *list, const char *word)
  * a list on the first node of another. What the plan does not do had ended when it
  * was made, or waits for a node to be fenced when that is not allowed. */
 static bool
-is_open(const struct look *look, const struct mu_status_notice *notice,
+is_open(const struct inspection *inspection, const struct mu_status_notice *notice,
         const char *instance, const char *node)
 {
-    const struct mu_status *status = look->snapshot->status;
+    const struct mu_status *status = inspection->snapshot->status;
     const struct mu_status_node *nodes = status->nodes;
 
-    for (uint32_t i = 0; i < look->plan->actions_count; i++) {
-        const struct mu_action *action = &look->plan->actions[i];
+    for (uint32_t i = 0; i < inspection->plan->actions_count; i++) {
+        const struct mu_action *action = &inspection->plan->actions[i];
         const char *name =
             action->instance ? action->instance : action->op.resource;
 
@@ -152,13 +152,13 @@ place_add(struct mu_text_buffer *text, const char *instances, const char *nodes)
 
 /* What the plan is about to tell, of which nothing has begun but 'begun'. */
 static void
-notices_make(const struct look *look, uint32_t begun, struct mu_status *status)
+notices_make(const struct inspection *inspection, uint32_t begun, struct mu_status *status)
 {
-    status->notices = mu_arena_new(look->arena, struct mu_status_notice,
-                                   (size_t)look->plan->actions_count + 1);
+    status->notices = mu_arena_new(inspection->arena, struct mu_status_notice,
+                                   (size_t)inspection->plan->actions_count + 1);
     status->notices_count = 0;
-    for (uint32_t i = 0; i < look->plan->actions_count; i++) {
-        const struct mu_action *action = &look->plan->actions[i];
+    for (uint32_t i = 0; i < inspection->plan->actions_count; i++) {
+        const struct mu_action *action = &inspection->plan->actions[i];
         struct mu_status_notice *notice =
             &status->notices[status->notices_count];
         struct mu_text_buffer about;
@@ -172,26 +172,26 @@ notices_make(const struct look *look, uint32_t begun, struct mu_status *status)
         }
         status->notices_count++;
         notice->op_id = i == begun ? OP_ID : action->in_flight;
-        notice->has_ended = has_ended(look, action->in_flight);
+        notice->has_ended = has_ended(inspection, action->in_flight);
         notice->resource = action->op.resource;
         notice->node = action->node;
         notice->is_post = strcmp(meta_of(action, "notify_type"), "post") == 0;
         notice->task = meta_of(action, "notify_operation");
         notice->meta = action->meta;
         notice->meta_count = action->meta_count;
-        instance = meta_of(action, mu_text_make(look->arena,
+        instance = meta_of(action, mu_text_make(inspection->arena,
                                                 "notify_%s_resource",
                                                 notice->task));
-        node = meta_of(action, mu_text_make(look->arena, "notify_%s_uname",
+        node = meta_of(action, mu_text_make(inspection->arena, "notify_%s_uname",
                                             notice->task));
-        mu_text_buffer_init(&about, look->arena);
+        mu_text_buffer_init(&about, inspection->arena);
         mu_text_buffer_add(&about, "%s", "");
-        mu_text_buffer_init(&news, look->arena);
+        mu_text_buffer_init(&news, inspection->arena);
         mu_text_buffer_add(&news, "%s", "");
         while (*(instance += strspn(instance, " "))) {
             node += strspn(node, " ");
             place_add(&about, instance, node);
-            if (notice->is_post != is_open(look, notice, instance, node)) {
+            if (notice->is_post != is_open(inspection, notice, instance, node)) {
                 place_add(&news, instance, node);
             }
             instance += strcspn(instance, " ");
@@ -204,24 +204,24 @@ notices_make(const struct look *look, uint32_t begun, struct mu_status *status)
 
 /* The cluster at the moment when 'begun' has been begun, and nothing else. */
 static const struct mu_snapshot *
-begin(const struct look *look, uint32_t begun)
+begin(const struct inspection *inspection, uint32_t begun)
 {
-    const struct mu_action *action = &look->plan->actions[begun];
+    const struct mu_action *action = &inspection->plan->actions[begun];
     struct mu_snapshot *now =
-        mu_arena_copy(look->arena, look->snapshot, sizeof(*now));
+        mu_arena_copy(inspection->arena, inspection->snapshot, sizeof(*now));
     struct mu_status *status =
-        mu_arena_copy(look->arena, look->snapshot->status, sizeof(*status));
+        mu_arena_copy(inspection->arena, inspection->snapshot->status, sizeof(*status));
     uint32_t count = status->flights_count;
 
-    notices_make(look, begun, status);
+    notices_make(inspection, begun, status);
     now->status = status;
     if (action->task == MU_TASK_NOTIFY) {
         return now;
     }
     status->flights =
-        mu_arena_new(look->arena, struct mu_status_flight, (size_t)count + 1);
+        mu_arena_new(inspection->arena, struct mu_status_flight, (size_t)count + 1);
     for (uint32_t i = 0; i < count; i++) {
-        status->flights[i] = look->snapshot->status->flights[i];
+        status->flights[i] = inspection->snapshot->status->flights[i];
     }
     status->flights[status->flights_count++] = (struct mu_status_flight){
         .op_id = OP_ID,
@@ -246,12 +246,12 @@ takes_time(const struct mu_action *action)
 }
 
 static void
-begun_check(const struct look *look, uint32_t begun)
+started_check(const struct inspection *inspection, uint32_t begun)
 {
-    const struct mu_snapshot *now = begin(look, begun);
-    const struct mu_plan *again = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
-    const struct lines before = lines_make(look, look->plan, begun);
-    const struct lines after = lines_make(look, again, begun);
+    const struct mu_snapshot *now = begin(inspection, begun);
+    const struct mu_plan *again = mu_sched_plan(inspection->arena, now, MU_SCHED_BARE);
+    const struct lines before = lines_make(inspection, inspection->plan, begun);
+    const struct lines after = lines_make(inspection, again, begun);
     bool is_known = false;
     unsigned shown = 0;
     size_t i = 0;
@@ -261,8 +261,8 @@ begun_check(const struct look *look, uint32_t begun)
         is_known |= again->actions[k].in_flight == OP_ID;
     }
     if (!is_known) {
-        mu_text_buffer_add(look->found, "interrupted: %s: it is not known\n",
-                           action_text(look, &look->plan->actions[begun]));
+        mu_text_buffer_add(inspection->found, "interrupted: %s: it is not known\n",
+                           action_text(inspection, &inspection->plan->actions[begun]));
     }
     while (shown < SHOWN_MAX &&
            (i < before.items.count || j < after.items.count)) {
@@ -273,8 +273,8 @@ begun_check(const struct look *look, uint32_t begun)
 
         if (order != 0) {
             mu_text_buffer_add(
-                look->found, "interrupted: %s: %s %s\n",
-                action_text(look, &look->plan->actions[begun]),
+                inspection->found, "interrupted: %s: %s %s\n",
+                action_text(inspection, &inspection->plan->actions[begun]),
                 order < 0 ? "no longer" : "now",
                 order < 0 ? before.items.items[i] : after.items.items[j]);
             shown++;
@@ -286,21 +286,21 @@ begun_check(const struct look *look, uint32_t begun)
 
 /* Marks what nothing real comes before. */
 static bool *
-ready_find(const struct look *look)
+ready_find(const struct inspection *inspection)
 {
-    uint32_t count = look->plan->actions_count;
-    bool *is_ready = mu_arena_new(look->arena, bool, (size_t)count + 1);
+    uint32_t count = inspection->plan->actions_count;
+    bool *is_ready = mu_arena_new(inspection->arena, bool, (size_t)count + 1);
     bool is_moving = true;
 
     while (is_moving) {
         is_moving = false;
         for (uint32_t i = 0; i < count; i++) {
-            const struct mu_action *action = &look->plan->actions[i];
+            const struct mu_action *action = &inspection->plan->actions[i];
             bool may = !is_ready[i];
 
             for (uint32_t k = 0; k < action->after_count && may; k++) {
                 may = is_ready[action->after[k]] &&
-                      look->plan->actions[action->after[k]].kind ==
+                      inspection->plan->actions[action->after[k]].kind ==
                           MU_ACTION_PSEUDO;
             }
             is_ready[i] |= may;
@@ -312,17 +312,17 @@ ready_find(const struct look *look)
 
 /* The cluster when all that is ready has been done, and nothing else. */
 static const struct mu_snapshot *
-step(const struct look *look, const bool *is_ready)
+step(const struct inspection *inspection, const bool *is_ready)
 {
-    uint32_t count = look->plan->actions_count;
+    uint32_t count = inspection->plan->actions_count;
     struct mu_plan *part =
-        mu_arena_copy(look->arena, look->plan, sizeof(*part));
+        mu_arena_copy(inspection->arena, inspection->plan, sizeof(*part));
     struct mu_action *actions = mu_arena_copy(
-        look->arena, look->plan->actions, count * sizeof(*actions));
+        inspection->arena, inspection->plan->actions, count * sizeof(*actions));
 
     part->actions = actions;
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t *itself = mu_arena_new(look->arena, uint32_t, 1);
+        uint32_t *itself = mu_arena_new(inspection->arena, uint32_t, 1);
 
         *itself = i;
         if (!is_ready[i]) {
@@ -330,22 +330,22 @@ step(const struct look *look, const bool *is_ready)
             actions[i].after_count = 1;
         }
     }
-    return mu_inject_plan(look->arena, look->snapshot, part);
+    return mu_inject_plan(inspection->arena, inspection->snapshot, part);
 }
 
 /* Tells whether what has begun changes where the rest goes: it takes up room, or
  * the number of an instance that means something. */
 static bool
-may_reconsider(const struct look *look)
+may_reconsider(const struct inspection *inspection)
 {
-    const struct mu_config *config = look->snapshot->config;
-    const struct mu_status *status = look->snapshot->status;
+    const struct mu_config *config = inspection->snapshot->config;
+    const struct mu_status *status = inspection->snapshot->status;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_params_context context = {
             .config = config,
             .resource = i,
-            .now_ms = look->snapshot->now_ms};
+            .now_ms = inspection->snapshot->now_ms};
         const char *value = mu_params_meta(&context, "globally-unique", NULL);
         bool is_unique;
 
@@ -362,8 +362,8 @@ may_reconsider(const struct look *look)
             }
         }
     }
-    for (uint32_t i = 0; i < look->plan->warnings_count; i++) {
-        if (strstr(look->plan->warnings[i], "loop")) {
+    for (uint32_t i = 0; i < inspection->plan->warnings_count; i++) {
+        if (strstr(inspection->plan->warnings[i], "loop")) {
             return true;
         }
     }
@@ -374,25 +374,25 @@ void
 mu_interrupted_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                      struct mu_text_buffer *found)
 {
-    struct look look = {.arena = arena, .snapshot = snapshot, .found = found};
+    struct inspection inspection = {.arena = arena, .snapshot = snapshot, .found = found};
 
     for (unsigned steps = 0; steps < STEPS_MAX; steps++) {
         const bool *is_ready;
         unsigned tried = 0;
 
-        look.plan = mu_sched_plan(arena, look.snapshot, MU_SCHED_BARE);
-        if (look.plan->actions_count == 0 || may_reconsider(&look)) {
+        inspection.plan = mu_sched_plan(arena, inspection.snapshot, MU_SCHED_BARE);
+        if (inspection.plan->actions_count == 0 || may_reconsider(&inspection)) {
             return;
         }
-        is_ready = ready_find(&look);
+        is_ready = ready_find(&inspection);
         for (uint32_t i = 0;
-             i < look.plan->actions_count && tried < TRIED_MAX; i++) {
-            if (is_ready[i] && takes_time(&look.plan->actions[i]) &&
-                !look.plan->actions[i].in_flight) {
-                begun_check(&look, i);
+             i < inspection.plan->actions_count && tried < TRIED_MAX; i++) {
+            if (is_ready[i] && takes_time(&inspection.plan->actions[i]) &&
+                !inspection.plan->actions[i].in_flight) {
+                started_check(&inspection, i);
                 tried++;
             }
         }
-        look.snapshot = step(&look, is_ready);
+        inspection.snapshot = step(&inspection, is_ready);
     }
 }

@@ -585,7 +585,7 @@ worst_check(const struct look *look, uint32_t at)
     const struct mu_action *action = &look->plan->actions[at];
     const char *text = action_text(look->arena, look->snapshot, action);
     const struct mu_snapshot *now =
-        mu_inject_plan_but(look->arena, look->snapshot, look->plan, at);
+        mu_inject_plan_with_failure(look->arena, look->snapshot, look->plan, at);
 
     worst_follow(look, now, mu_text_make(look->arena, "%s fails", text));
     if (action->kind == MU_ACTION_RESOURCE) {

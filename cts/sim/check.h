@@ -154,7 +154,7 @@ void mu_check_rings_step(struct mu_sim *sim, uint32_t node,
 void mu_check_rings_begin(struct mu_sim *sim);
 
 /* Something has happened that may be a reason to do things once more. */
-void mu_check_repeats_news(struct mu_sim *sim);
+void mu_check_repeats_note_change(struct mu_sim *sim);
 
 /* 'node' begins an operation that is not to be repeated ('target': whom it
  * fences, or empty); it knows of so many plans. */

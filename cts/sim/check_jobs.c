@@ -50,7 +50,7 @@ submission_find(const struct mu_sim *sim, uint64_t id)
 
 /* Answered or not: it might have been applied. */
 static bool
-is_asked(const struct mu_sim *sim, enum mu_job_word word, uint64_t id)
+is_asked(const struct mu_sim *sim, enum mu_job_control word, uint64_t id)
 {
     for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
         const struct mu_sim_job *asked = &sim->jobs.asked[i];

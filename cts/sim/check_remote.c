@@ -173,7 +173,7 @@ is_wanted(const struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, u
 }
 
 static const char *
-service_judge(struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, uint32_t index)
+service_evaluate(struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, uint32_t index)
 {
     const struct mu_sim_remotes *remotes = &sim->remotes;
     const struct mu_sim_service *service = &remotes->services[index];
@@ -223,7 +223,7 @@ mu_check_remote_end(struct mu_sim *sim, const struct mu_state *state,
         }
     }
     for (uint32_t i = 0; i < remotes->services_count; i++) {
-        const char *wrong = service_judge(sim, wishes, i);
+        const char *wrong = service_evaluate(sim, wishes, i);
 
         if (wrong) {
             (void)mu_text_format(text, sizeof(text), "%s %s", wrong, remotes->services[i].name);
@@ -330,7 +330,7 @@ takeover_begin(struct mu_sim *sim, const struct mu_state *state)
         }
     }
     mu_sim_story_tell(sim, victim, "is the busiest executor, and fails");
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     if (how == 0) {
         mu_sim_node_kill(sim, victim);
     } else if (how == 1) {

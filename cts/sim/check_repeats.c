@@ -18,7 +18,7 @@ enum {
 };
 
 void
-mu_check_repeats_news(struct mu_sim *sim)
+mu_check_repeats_note_change(struct mu_sim *sim)
 {
     sim->checks.news_count++;
 }

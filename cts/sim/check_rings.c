@@ -11,12 +11,12 @@
 #include "wire/msg.h"
 
 enum {
-    LOOK_US = 1000000,
+    POLL_US = 1000000,
     RIVALS_US = 8000000, /* So long two may coordinate: a view that was lost is
                             announced again, a silent one is left out. */
 };
 
-static void on_look(struct mu_sim *sim, const struct mu_sim_event *event);
+static void on_poll(struct mu_sim *sim, const struct mu_sim_event *event);
 
 /* The newest state of a quorate cluster that anybody has had. Few members begin an
  * epoch, too, and may lack what a majority has changed in the one before. */
@@ -79,7 +79,7 @@ is_choosing(const struct mu_sim *sim, uint32_t node)
  * proposal that it has never heard of, be it on its disk: somebody may have taken it
  * for accepted. */
 static bool
-has_heard_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
+has_received_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
     const struct mu_state *less = mu_core_get_state(sim->nodes[other].core);
@@ -141,7 +141,7 @@ mu_check_rings_sent(struct mu_sim *sim, uint32_t node, struct mu_span bytes)
 
         if (is_known && are_together(sim, node, other) && has_newest(sim, other) &&
             (view.is_cold || is_choosing(sim, other)) &&
-            !has_heard_more(sim, node, other)) {
+            !has_received_more(sim, node, other)) {
             cold->victim = other;
         }
     }
@@ -179,12 +179,12 @@ is_coordinating(const struct mu_sim *sim, uint32_t node)
 void
 mu_check_rings_begin(struct mu_sim *sim)
 {
-    mu_sim_world_after(&sim->world, LOOK_US,
-                       (struct mu_sim_event){.handler = on_look});
+    mu_sim_world_after(&sim->world, POLL_US,
+                       (struct mu_sim_event){.handler = on_poll});
 }
 
 static void
-on_look(struct mu_sim *sim, const struct mu_sim_event *event)
+on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         int64_t *since_us = &sim->checks.rivals_us[node];
@@ -209,5 +209,5 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
             return;
         }
     }
-    mu_sim_world_after(&sim->world, LOOK_US, *event);
+    mu_sim_world_after(&sim->world, POLL_US, *event);
 }

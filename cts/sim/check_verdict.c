@@ -12,9 +12,9 @@
 #include "replica/state.h"
 #include "whatif/verdict.h"
 
-enum { LOOK_US = 500000, CALM_US = 3000000 };
+enum { POLL_US = 500000, CALM_US = 3000000 };
 
-static void on_judge(struct mu_sim *sim, const struct mu_sim_event *event);
+static void on_evaluate(struct mu_sim *sim, const struct mu_sim_event *event);
 
 static uint32_t
 draw_node(struct mu_sim *sim)
@@ -72,7 +72,7 @@ running_mask(const struct mu_sim *sim, bool is_promoted)
 }
 
 static void
-on_look(struct mu_sim *sim, const struct mu_sim_event *event)
+on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     struct mu_check_verdict *self = &sim->checks.verdict;
     uint64_t lost = (self->active_mask & ~running_mask(sim, false)) |
@@ -87,14 +87,14 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
         self->bad_us = sim->world.now_us;
     }
     if (sim->world.now_us - self->bad_us >= CALM_US) {
-        on_judge(sim, event);
+        on_evaluate(sim, event);
     } else if (self->bad_us - self->crashed_us > sim->options.bound_us) {
         mu_sim_fail(
             sim,
             "V1: the verdict tolerated the failure, but %s does not recover",
             lost ? sim->agents.names[__builtin_ctzll(lost)] : "the cluster");
     } else {
-        mu_sim_world_after(&sim->world, LOOK_US, *event);
+        mu_sim_world_after(&sim->world, POLL_US, *event);
     }
 }
 
@@ -122,7 +122,7 @@ draw_victims(struct mu_sim *sim, const struct mu_verdict *verdict, const struct 
 }
 
 static void
-on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
+on_evaluate(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     struct mu_check_verdict *self = &sim->checks.verdict;
     struct mu_arena *arena = &sim->checks.scratch;
@@ -163,8 +163,8 @@ on_judge(struct mu_sim *sim, const struct mu_sim_event *event)
                     "V1: the verdict tolerated the failure of the last node");
     }
     sim->is_finished = victims == 0;
-    mu_sim_world_after(&sim->world, LOOK_US,
-                       (struct mu_sim_event){.handler = on_look, .tag = left});
+    mu_sim_world_after(&sim->world, POLL_US,
+                       (struct mu_sim_event){.handler = on_poll, .tag = left});
 }
 
 void
@@ -191,5 +191,5 @@ mu_check_verdict_begin(struct mu_sim *sim)
         sim->nodes[node].disk.is_failed = true;
     }
     mu_sim_world_after(&sim->world, CALM_US,
-                       (struct mu_sim_event){.handler = on_judge});
+                       (struct mu_sim_event){.handler = on_evaluate});
 }

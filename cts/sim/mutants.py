@@ -64,7 +64,7 @@ MUTANTS = [
     Mutant("monitor-told-less", "tells it something else", [
         Edit("lib/node/recurring.c", "if (is_cached) {", "if (false) {")]),
     Mutant("stopped-while-fencing", "L2: ", [
-        Edit("lib/sched/spare.c", "if (!is_any) {", "if (true) {")]),
+        Edit("lib/sched/deferred_stop.c", "if (!is_any) {", "if (true) {")]),
     Mutant("stopped-undiscovered", "S9: .* discovery is off", [
         Edit("lib/replica/removed.c", ": is_undiscovered(origin, state, node, removed->resource)",
              ": false")], "agents,all-scenes"),
@@ -91,7 +91,7 @@ MUTANTS = [
         Edit("lib/node/force.c", "if (must_repeat(core)) {", "if (false) {")],
         "guards,force,node-loss"),
     Mutant("command-twice", "P1: ", [
-        Edit("lib/replica/job_scene.c", "if (update->nodes[i].job == run->job) {", "if (false) {")],
+        Edit("lib/replica/job_context.c", "if (update->nodes[i].job == run->job) {", "if (false) {")],
         "guards,update"),
     Mutant("update-costs-quorum", "P2: .* its quorum", [
         Edit("lib/whatif/update_plan.c", "if (!mu_votes_keep_quorum(votes, lost)) {",
@@ -103,8 +103,9 @@ MUTANTS = [
         Edit("lib/node/ticket_commit.c", "barrier_start(core, entry, MU_TICKET_STAGE_COMMIT);",
              'finish(core, entry, 0, "done");')], "tickets,all-scenes"),
     Mutant("gate-open", "G3: ", [
-        Edit("lib/node/arming.c", "    core->arming.work = MU_GUARD_WORK_SOME;\n"
-             "    return mu_arming_is_open(core);", "return true;")], "guards,node-loss,all-scenes"),
+        Edit("lib/node/arming.c",
+             "    core->arming.work = MU_GUARD_WORK_SOME;\n"
+             "    return mu_arming_may_launch(core);", "return true;")], "guards,node-loss,all-scenes"),
     Mutant("running-is-empty", "G1: |S1: |S2: ", [
         Edit("lib/node/work.c", "work = join(work, history_assess(state, node));", "")],
         "guards,node-loss,all-scenes"),

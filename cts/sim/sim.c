@@ -169,7 +169,7 @@ keep_scene(const char *number)
     if (kept == 0 || end == number || *end) {
         fprintf(stderr, "sim: none of these seeds plays scene '%s'; name more seeds, or a "
                         "number up to %" PRIu32 "\n",
-                number, mu_sim_scenes_count());
+                number, mu_sim_scenarios_count());
         exit(2);
     }
     seeds_count = kept;

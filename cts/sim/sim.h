@@ -32,7 +32,7 @@
 #include "cts/sim/sim_procedure.h"
 #include "cts/sim/sim_remote.h"
 #include "cts/sim/sim_ring.h"
-#include "cts/sim/sim_scenes.h"
+#include "cts/sim/sim_scenarios.h"
 #include "cts/sim/sim_story.h"
 #include "cts/sim/sim_survivor.h"
 #include "cts/sim/sim_ticket.h"
@@ -52,7 +52,7 @@ struct mu_sim_options {
     int64_t bound_us;       /* ...and must be well this much later. */
     int64_t calm_us;        /* With a forced start, upgrades and outages go on until then. */
     int64_t watchdog_ms;
-    uint32_t scene;   /* See sim_scenes.h; 0: none. */
+    uint32_t scene;   /* See sim_scenarios.h; 0: none. */
     int64_t scene_us; /* When it begins. */
     struct mu_sim_ring_options ring;
     bool has_guards;      /* See sim_guard.h. */

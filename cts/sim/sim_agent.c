@@ -606,7 +606,7 @@ on_end(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     if (op->presence == MU_SIM_AGENT_PRESENT &&
         (op->end != MU_OP_END_EXITED || rc == RC_ERROR || op->failure_rc != 0)) {
-        mu_check_repeats_news(sim);
+        mu_check_repeats_note_change(sim);
         sim->agents.has_op_failed[op->node] = true;
     }
     if (op->interval_ms == 0 || op->target || rc != RC_OK) {
@@ -711,7 +711,7 @@ mu_sim_agent_die(struct mu_sim *sim, uint32_t node, uint32_t resource)
     instance->is_broken = false;
     instance->crashes_count++;
     sim->agents.has_op_failed[node] = true;
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     mu_sim_story_tell(sim, node, "%s dies by itself",
                       sim->agents.names[resource]);
 }
@@ -739,7 +739,7 @@ mu_sim_agent_crash(struct mu_sim *sim, uint32_t node)
         instance->is_active = instance->is_broken;
         instance->is_promoted = false;
         instance->crashes_count++;
-        mu_check_repeats_news(sim);
+        mu_check_repeats_note_change(sim);
         agents->has_op_failed[node] = true;
         mu_sim_story_tell(sim, node, "%s %s by itself", agents->names[resource],
                           instance->is_broken ? "breaks" : "dies");

@@ -61,7 +61,7 @@ void
 mu_sim_alert_update(struct mu_sim *sim, uint32_t node)
 {
     static const struct mu_zone utc;
-    const struct mu_alert_moment moment = {.node_id = node,
+    const struct mu_alert_context moment = {.node_id = node,
                                            .wall_ms = mu_sim_node_wall_ms(sim, node),
                                            .zone = &utc,
                                            .now.ms = sim->nodes[node].now_ms};
@@ -75,7 +75,7 @@ mu_sim_alert_update(struct mu_sim *sim, uint32_t node)
     }
     queue = &sim->alerts.senders[node].queue;
     mu_arena_reset(&sim->checks.scratch);
-    if (mu_alert_queue_look(queue, state, &moment, &sim->checks.scratch, &is_changed) > 0) {
+    if (mu_alert_queue_add_events(queue, state, &moment, &sim->checks.scratch, &is_changed) > 0) {
         mu_sim_fail(sim, "A1: the alert queue of n%u overflows", node);
     }
     while (queue->runs_count > 0) {

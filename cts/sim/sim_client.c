@@ -86,7 +86,7 @@ mu_sim_client_ask(struct mu_sim *sim, uint32_t node, struct mu_event *event)
         .asked_us = sim->world.now_us,
     };
     event->type = MU_EVENT_REQUEST;
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     event->request.client = clients->requests_count;
     event->request.request = clients->requests_count;
     event->request.user = "sim";

@@ -180,7 +180,7 @@ mu_sim_drill_check(struct mu_sim *sim, const struct mu_state *state)
     }
     sim->drill.serial = progress->serial;
     *mu_vec_add(&sim->world.arena, &sim->drill.expiries) = progress->until_ms;
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     mu_sim_story_tell(sim, 0, "the live drill is in stage %d; causes %d %d %d %d", (int)progress->stage,
                       (int)outcomes[MU_DRILL_LEAVING].cause, (int)outcomes[MU_DRILL_AWAY].cause,
                       (int)outcomes[MU_DRILL_RETURNING].cause, (int)outcomes[MU_DRILL_RELEASING].cause);

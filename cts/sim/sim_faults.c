@@ -387,7 +387,7 @@ on_fault(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     mu_sim_faults_describe(fault, text, sizeof(text));
     mu_sim_story_tell(sim, 0, "fault: %s", text);
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     begin(sim, fault);
     if (fault->kind == MU_SIM_FAULT_CHURN) {
         on_churn(sim, event);
@@ -419,7 +419,7 @@ on_over(struct mu_sim *sim, const struct mu_sim_event *event)
     struct mu_sim_fault copy = cast(sim, event->data);
     const struct mu_sim_fault *fault = &copy;
 
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     switch (fault->kind) {
     case MU_SIM_FAULT_POWER:
     case MU_SIM_FAULT_DAMAGE:

@@ -63,7 +63,7 @@ address_of(uint32_t node)
 /* ---- The connection to the daemon ---- */
 
 static void
-link_tell(struct mu_sim *sim, uint32_t node)
+link_event_send(struct mu_sim *sim, uint32_t node)
 {
     const struct mu_sim_guard *self = &sim->guards.items[node];
     const struct mu_event event = {
@@ -116,7 +116,7 @@ on_connect(struct mu_sim *sim, const struct mu_sim_event *event)
     if (self->logic && self->link == 0 && sim->nodes[event->node].core) {
         self->link = ++sim->guards.next_number;
         report_send(sim, event->node);
-        link_tell(sim, event->node);
+        link_event_send(sim, event->node);
     }
 }
 
@@ -187,7 +187,7 @@ mu_sim_guard_daemon_started(struct mu_sim *sim, uint32_t node)
                              .is_last_man_standing = is_shrinking,
                              .cluster = 1,
                              .key = key};
-    link_tell(sim, node);
+    link_event_send(sim, node);
     mu_sim_node_push(sim, node, &(struct mu_event){.type = MU_EVENT_SITE, .site = site});
     later(sim, node, CONNECT_US, on_connect, NULL);
 }
@@ -278,7 +278,7 @@ static void
 machine_reset(struct mu_sim *sim, uint32_t node, const char *cause)
 {
     mu_sim_story_tell(sim, node, "is reset by %s", cause);
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     sim->guards.items[node].resets_count++;
     mu_sim_node_power_off(sim, node);
     later(sim, node, mu_sim_world_draw(&sim->guards.prng, 500000, 15500000), on_power_on, NULL);
@@ -476,7 +476,7 @@ mu_sim_guard_kill(struct mu_sim *sim, uint32_t node, int64_t down_us)
     process_end(self);
     later(sim, node, down_us, on_start, NULL);
     if (was_connected) {
-        link_tell(sim, node);
+        link_event_send(sim, node);
     }
 }
 

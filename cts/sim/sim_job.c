@@ -128,10 +128,10 @@ submission_make(struct mu_sim *sim)
 static struct mu_job_entry
 word_make(struct mu_sim *sim)
 {
-    static const enum mu_job_word words[] = {MU_JOB_CANCEL, MU_JOB_HOLD, MU_JOB_RELEASE,
+    static const enum mu_job_control words[] = {MU_JOB_CANCEL, MU_JOB_HOLD, MU_JOB_RELEASE,
                                              MU_JOB_RETRY};
     struct mu_job_entry entry = {
-        .type = MU_JOB_ENTRY_WORD, .user = "alice", .word = words[draw(sim, 0, 3)]};
+        .type = MU_JOB_ENTRY_CONTROL, .user = "alice", .word = words[draw(sim, 0, 3)]};
 
     entry.id = (uint64_t)draw(sim, 1, sim->jobs.asked_count + 2);
     if (sim->jobs.has_options && (entry.word == MU_JOB_CANCEL || entry.word == MU_JOB_RETRY) &&
@@ -154,7 +154,7 @@ mu_sim_job_ask(struct mu_sim *sim, uint32_t node, const struct mu_job_entry *ent
 
     mu_assert(sim->jobs.asked_count < MU_SIM_JOBS_MAX);
     job = &sim->jobs.asked[sim->jobs.asked_count++];
-    *job = (struct mu_sim_job){.is_word = entry->type == MU_JOB_ENTRY_WORD,
+    *job = (struct mu_sim_job){.is_word = entry->type == MU_JOB_ENTRY_CONTROL,
                                .word = entry->word,
                                .about = entry->id,
                                .due_ms = entry->job.due_ms,
@@ -181,7 +181,7 @@ mu_sim_job_ask(struct mu_sim *sim, uint32_t node, const struct mu_job_entry *ent
     mu_sim_story_tell(sim, node, "user asks #%" PRIu32 ": %s %" PRIu64 " %s %" PRIu32,
                       sim->jobs.asked_count, job->is_word ? "word about" : "submits",
                       job->about, job->name, job->parts);
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     mu_sim_node_push(sim, node, request);
     return job;
 }
@@ -264,7 +264,7 @@ mu_sim_job_boot(const struct mu_sim *sim, uint32_t node)
 }
 
 static void
-end_say(struct mu_sim *sim, const struct mu_sim_job_run *run)
+end_report(struct mu_sim *sim, const struct mu_sim_job_run *run)
 {
     struct mu_event *event = mu_arena_new(&sim->world.arena, struct mu_event, 1);
 
@@ -281,7 +281,7 @@ end_say(struct mu_sim *sim, const struct mu_sim_job_run *run)
 /* What comes of it is said from an event of its own: no effect steps the core. */
 static void
 end_later(struct mu_sim *sim, const struct mu_sim_job_run *run, int64_t delay_us,
-          enum mu_job_how how)
+          enum mu_job_end_cause how)
 {
     mu_sim_world_after(&sim->world, delay_us,
                        (struct mu_sim_event){.handler = on_run_end,
@@ -301,17 +301,17 @@ on_run_end(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     if (!run->has_ended) {
         run->has_ended = true;
-        run->how = (enum mu_job_how)event->node;
+        run->how = (enum mu_job_end_cause)event->node;
         run->rc = run->how == MU_JOB_EXITED && mu_sim_world_chance(&sim->jobs.prng, 150);
         mu_sim_story_tell(sim, run->node, "run %" PRIu64 " ends: %d, %" PRId32,
                           run->number, (int)run->how, run->rc);
-        mu_check_repeats_news(sim);
+        mu_check_repeats_note_change(sim);
         if (run->downtime_us > 0 && run->how == MU_JOB_EXITED && run->rc == 0) {
             (run->node < MU_SIM_REMOTE_FIRST ? mu_sim_node_reboot
                                              : mu_sim_remote_reboot)(sim, run->node, run->downtime_us);
         }
     }
-    end_say(sim, run);
+    end_report(sim, run);
 }
 
 /* Some jobs cannot run as they are meant on one node, and some on none. */

@@ -27,7 +27,7 @@ enum { MU_SIM_JOBS_MAX = 64, MU_SIM_RUNS_MAX = 8192 };
 
 struct mu_sim_job { /* A submission, or a word about one. */
     bool is_word;
-    enum mu_job_word word;
+    enum mu_job_control word;
     uint64_t about;  /* Id of the job, for a word. */
     char name[16];   /* Of the submission: unique, unless it is repeated. */
     char series[16]; /* Empty: no schedule. */
@@ -62,7 +62,7 @@ struct mu_sim_job_run {
     bool is_before_fork; /* A forced start might have lost its record. */
     bool has_ended;
     bool is_taken;
-    enum mu_job_how how;
+    enum mu_job_end_cause how;
     int32_t rc;
 };
 

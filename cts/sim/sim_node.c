@@ -179,7 +179,7 @@ void
 mu_sim_node_reboot(struct mu_sim *sim, uint32_t node, int64_t downtime_us)
 {
     sim->nodes[node].downtime_us = downtime_us;
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     later(sim, node, HALT_US, on_halting);
     mu_sim_node_push(sim, node, &(struct mu_event){.type = MU_EVENT_SHUTDOWN});
 }
@@ -188,7 +188,7 @@ void
 mu_sim_node_destroy(struct mu_sim *sim, uint32_t node)
 {
     mu_sim_story_tell(sim, node, "loses power for good");
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     sim->nodes[node].is_dead = true;
     mu_sim_node_power_off(sim, node);
 }
@@ -215,7 +215,7 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     self->generation++;
     self->pid++;
     self->core = mu_core_new();
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     self->now_ms = 0;
     self->is_watchdog_fed = true;
     self->heard_us = sim->world.now_us;
@@ -606,7 +606,7 @@ note_event(struct mu_sim *sim, uint32_t node, const struct mu_event *event)
 
     switch (event->type) {
     case MU_EVENT_RING:
-        mu_check_repeats_news(sim);
+        mu_check_repeats_note_change(sim);
         self->has_ring = true;
         self->ring.node = event->ring.ring.node;
         self->ring.seq = event->ring.ring.seq;

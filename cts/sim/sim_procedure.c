@@ -94,7 +94,7 @@ on_computed(struct mu_sim *sim, const struct mu_sim_event *event)
     sim->procedures.runners[node].reviewed_ms = step->reviewed_ms;
     if (step->is_disruptive && step->entry.update.size + step->request.xml.size > 0) {
         mu_sim_story_tell(sim, node, "submits a disruptive step %s", step->request.message);
-        mu_check_repeats_news(sim);
+        mu_check_repeats_note_change(sim);
     }
     if (step->entry.update.size > 0) {
         mu_sim_procedure_submit(sim, node, &step->entry);

@@ -61,7 +61,7 @@ mu_sim_remote_trouble(struct mu_sim *sim, uint32_t machine, int64_t duration_us)
     if (machine < MU_SIM_REMOTE_FIRST) {
         sim->agents.has_op_failed[machine] = true;
     }
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
 }
 
 void

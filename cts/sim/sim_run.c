@@ -42,7 +42,7 @@ draw_scene(struct mu_prng *prng, uint64_t seed, struct mu_sim_options *options)
 {
     if (mu_sim_has(options, MU_SIM_ALL_SCENES)) {
         options->scene =
-            (uint32_t)(seed % 2 ? mu_sim_world_draw(prng, 1, mu_sim_scenes_count())
+            (uint32_t)(seed % 2 ? mu_sim_world_draw(prng, 1, mu_sim_scenarios_count())
                                 : mu_sim_world_draw(prng, ROLE_SCENE, MIGRATION_SCENE));
     } else if (!mu_sim_world_chance(prng, 500)) {
         return;
@@ -240,7 +240,7 @@ prepare(struct mu_sim *sim)
     mu_sim_config_init(sim);
     mu_sim_faults_init(sim, sim->options.faults_count, sim->options.faults_us);
     if (sim->options.scene) {
-        mu_sim_scenes_init(sim, sim->options.scene, sim->options.scene_us);
+        mu_sim_scenarios_init(sim, sim->options.scene, sim->options.scene_us);
     }
     if (sim->options.has_guards) {
         mu_sim_lease_init(sim);

@@ -43,7 +43,7 @@ action_submit(struct mu_sim *sim, uint32_t node, enum mu_update_action action, s
     static const char *const verbs[] = {"starts", "pauses", "resumes", "skips a node of", "aborts"};
 
     mu_sim_story_tell(sim, node, "operator %s an update", verbs[action]);
-    mu_check_repeats_news(sim);
+    mu_check_repeats_note_change(sim);
     mu_sim_procedure_submit(
         sim, node,
         &(struct mu_job_entry){.type = MU_JOB_ENTRY_UPDATE, .action = action, .update = record});

@@ -231,7 +231,7 @@ measure(struct world *world, uint32_t node)
     load.memory_available_mib =
         capacity.memory_mib - smaller(total.memory_mib, capacity.memory_mib);
     load.cpu_jobs_milli = load.memory_jobs_mib = 0;
-    shortage = mu_load_judge(&load, world->snapshot.config->options.balance_threshold);
+    shortage = mu_load_find_shortage(&load, world->snapshot.config->options.balance_threshold);
     load.cpu_short_ms = shortage.is_cpu_short ? world->steady_ms : 0;
     load.memory_short_ms = shortage.is_memory_short ? world->steady_ms : 0;
     load.calm_ms = mu_load_is_overloaded(&load) ? 0 : world->steady_ms;

@@ -12,7 +12,7 @@ world_setup(void)
     mu_arena_init(&world.arena, 1 << 30);
     mu_arena_init(&world.scratch, 1 << 30);
     mu_job_table_init(&world.jobs);
-    world.scene = (struct mu_job_scene){.jobs = &world.jobs,
+    world.scene = (struct mu_job_context){.jobs = &world.jobs,
                                         .nodes = world.nodes,
                                         .queues = &world.queue,
                                         .queues_count = 1,
@@ -33,8 +33,8 @@ world_add_node(int32_t cpus)
     static const char *const names[WORLD_NODES_MAX] = {"node1", "node2", "node3", "node4"};
     uint32_t i = world.scene.nodes_count++;
 
-    world.rooms[i][0] = (struct mu_job_room){.name = "cpu", .capacity = cpus, .left = cpus};
-    world.rooms[i][1] = (struct mu_job_room){
+    world.rooms[i][0] = (struct mu_job_capacity){.name = "cpu", .capacity = cpus, .left = cpus};
+    world.rooms[i][1] = (struct mu_job_capacity){
         .name = "memory", .capacity = WORLD_MEMORY_MIB, .left = WORLD_MEMORY_MIB};
     world.nodes[i] = (struct mu_job_node){
         .id = i + 1, .name = names[i], .life = i + 1, .rooms = world.rooms[i], .rooms_count = 2};
@@ -120,7 +120,7 @@ world_pick(void)
 }
 
 void
-world_end(uint64_t run, enum mu_job_how how, int32_t rc)
+world_end(uint64_t run, enum mu_job_end_cause how, int32_t rc)
 {
     (void)apply((struct mu_job_entry){.type = MU_JOB_ENTRY_END,
                                       .number = run,

@@ -13,9 +13,9 @@ struct world {
     struct mu_arena arena;
     struct mu_arena scratch; /* Reset by every pick. */
     struct mu_jobs jobs;
-    struct mu_job_scene scene;
+    struct mu_job_context scene;
     struct mu_job_node nodes[WORLD_NODES_MAX];
-    struct mu_job_room rooms[WORLD_NODES_MAX][2]; /* "cpu" and "memory". */
+    struct mu_job_capacity rooms[WORLD_NODES_MAX][2]; /* "cpu" and "memory". */
     struct mu_load loads[WORLD_NODES_MAX];
     struct mu_job_queue queue; /* "night" */
     uint32_t pick_max;
@@ -40,7 +40,7 @@ uint64_t world_submit(struct mu_job job);
 
 /* Picks and applies the entries. Returns their number. */
 uint32_t world_pick(void);
-void world_end(uint64_t run, enum mu_job_how how, int32_t rc);
+void world_end(uint64_t run, enum mu_job_end_cause how, int32_t rc);
 /* Lets the newest 'count' running tasks of a job succeed. */
 void world_finish(uint64_t id, uint32_t count);
 

@@ -10,7 +10,7 @@
 #include "model/acl.h"
 #include "model/acl_partial.h"
 #include "model/acl_root.h"
-#include "model/acl_tell.h"
+#include "model/acl_summary.h"
 #include "model/secret.h"
 
 #define CIB(enabled, resources, roles) \
@@ -104,10 +104,10 @@ START_TEST(nobody_is_asked_unless_it_is_wanted)
     const struct mu_doc *off = read_doc(CIB("false", WEB, ROLES));
     const struct mu_doc *on = read_doc(standard);
 
-    ck_assert(!mu_acl_is_asked(off, &(struct mu_acl_user){"anna", ""}));
-    ck_assert(mu_acl_is_asked(on, &(struct mu_acl_user){"anna", ""}));
-    ck_assert(!mu_acl_is_asked(on, &(struct mu_acl_user){"root", ""}));
-    ck_assert(!mu_acl_is_asked(on, &(struct mu_acl_user){"hacluster", ""}));
+    ck_assert(!mu_acl_is_enforced(off, &(struct mu_acl_user){"anna", ""}));
+    ck_assert(mu_acl_is_enforced(on, &(struct mu_acl_user){"anna", ""}));
+    ck_assert(!mu_acl_is_enforced(on, &(struct mu_acl_user){"root", ""}));
+    ck_assert(!mu_acl_is_enforced(on, &(struct mu_acl_user){"hacluster", ""}));
 }
 END_TEST
 
@@ -195,14 +195,14 @@ START_TEST(people_read_who_may_do_what)
         {"cleo", "may read nothing; may change nothing"},
         {"group night", "may read everything except nodes, wp; may change nothing"},
         {"others", "no access; root and hacluster have full access"}};
-    const struct mu_acl_lines lines = mu_acl_tell(&arena, read_doc(standard));
+    const struct mu_acl_lines lines = mu_acl_summary_make(&arena, read_doc(standard));
 
     ck_assert_uint_eq(lines.count, 5);
     for (uint32_t i = 0; i < lines.count; i++) {
         ck_assert_str_eq(lines.items[i].who, expected[i][0]);
         ck_assert_str_eq(lines.items[i].text, expected[i][1]);
     }
-    ck_assert_uint_eq(mu_acl_tell(&arena, read_doc(CIB("false", WEB, ""))).count, 0);
+    ck_assert_uint_eq(mu_acl_summary_make(&arena, read_doc(CIB("false", WEB, ""))).count, 0);
 }
 END_TEST
 
@@ -214,7 +214,7 @@ START_TEST(a_password_is_for_those_who_may_change_it)
     struct mu_doc *seen = mu_acl_filter(acl, &arena);
     const struct mu_doc_element *one = mu_doc_find(mu_doc_root(seen), "wp");
 
-    ck_assert(mu_acl_is_open(acl));
+    ck_assert(mu_acl_can_read_all(acl));
     ck_assert_str_eq(mu_doc_get(one, "value"), "[removed]");
     mu_doc_free(seen);
 }
@@ -249,7 +249,7 @@ END_TEST
 
 START_TEST(write_access_to_missing_elements_is_shown)
 {
-    ck_assert_str_eq(mu_acl_tell(&arena, read_doc(WRITER("//rsc_location"))).items[0].text,
+    ck_assert_str_eq(mu_acl_summary_make(&arena, read_doc(WRITER("//rsc_location"))).items[0].text,
                      "may read nothing; may create and change //rsc_location");
 }
 END_TEST
@@ -262,7 +262,7 @@ START_TEST(access_follows_the_groups_of_accounts)
                                                   {{"hank", ""}, true, true},
                                                   {{"hacluster", ""}, true, true}};
     const struct mu_acl_lines lines =
-        mu_acl_tell_accounts(&arena, read_doc(standard), &(struct mu_acl_accounts){items, 5});
+        mu_acl_summary_with_accounts(&arena, read_doc(standard), &(struct mu_acl_accounts){items, 5});
 
     ck_assert_uint_eq(lines.count, 6);
     ck_assert_str_eq(lines.items[0].text, "may read everything except nodes, wp; may "

@@ -8,7 +8,7 @@
 
 #include "alert/alert_queue.h"
 #include "base/text.h"
-#include "model/moment_text.h"
+#include "model/time_format.h"
 #include "replica/feature.h"
 
 enum { OURS = 1, OTHER = 2, NOON_MS = 1700000123 };
@@ -71,22 +71,22 @@ teardown(void)
 
 /* Returns how many runs the newest state adds. */
 static uint32_t
-look(void)
+scan(void)
 {
-    const struct mu_alert_moment moment = {OURS, (int64_t)NOON_MS * 1000 + 45,
+    const struct mu_alert_context moment = {OURS, (int64_t)NOON_MS * 1000 + 45,
                                            &zone, now};
     uint32_t before = book.runs_count;
     bool is_changed;
 
     ck_assert_uint_eq(
-        mu_alert_queue_look(&book, &state, &moment, &scratch, &is_changed), 0);
+        mu_alert_queue_add_events(&book, &state, &moment, &scratch, &is_changed), 0);
     ck_assert(is_changed || book.runs_count == before);
     return book.runs_count - before;
 }
 
 /* What the newest run but 'back' is told as 'name'; the last value counts. */
 static const char *
-told(uint32_t back, const char *name)
+variable_of(uint32_t back, const char *name)
 {
     const struct mu_alert_run *run = &book.runs[book.runs_count - 1 - back];
     const char *value = "";
@@ -120,18 +120,18 @@ result(uint32_t node_id, const char *op_name, int64_t interval_ms, int32_t rc,
 
 START_TEST(each_recipient_is_told_in_its_own_way)
 {
-    ck_assert_uint_eq(look(), 4); /* Two nodes, two recipients that are on. */
-    ck_assert_str_eq(told(1, "CRM_alert_recipient"), "anna");
-    ck_assert_str_eq(told(0, "CRM_alert_recipient"), "bert");
-    ck_assert_str_eq(told(0, "CRM_alert_kind"), "node");
-    ck_assert_str_eq(told(0, "CRM_alert_node"), "them");
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), "member");
-    ck_assert_str_eq(told(0, "CRM_notify_desc"), "member");
-    ck_assert_str_eq(told(0, "CRM_alert_node_sequence"), "2");
-    ck_assert_str_eq(told(1, "color"), "red");
-    ck_assert_str_eq(told(0, "color"), "blue");
-    ck_assert_str_eq(told(1, "CRM_alert_timestamp"), "22:15:23.045000");
-    ck_assert_str_eq(told(0, "CRM_alert_timestamp"), "22:15");
+    ck_assert_uint_eq(scan(), 4); /* Two nodes, two recipients that are on. */
+    ck_assert_str_eq(variable_of(1, "CRM_alert_recipient"), "anna");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_recipient"), "bert");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "node");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_node"), "them");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "member");
+    ck_assert_str_eq(variable_of(0, "CRM_notify_desc"), "member");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_node_sequence"), "2");
+    ck_assert_str_eq(variable_of(1, "color"), "red");
+    ck_assert_str_eq(variable_of(0, "color"), "blue");
+    ck_assert_str_eq(variable_of(1, "CRM_alert_timestamp"), "22:15:23.045000");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_timestamp"), "22:15");
     ck_assert_int_eq(book.runs[book.runs_count - 1].timeout_ms, 7000);
     ck_assert_int_eq(book.runs[book.runs_count - 2].timeout_ms, 5000);
 }
@@ -141,38 +141,38 @@ START_TEST(a_daemon_that_is_away_for_a_moment_is_no_lost_node)
 {
     struct mu_state_node *them = mu_state_get_node(&state, OTHER);
 
-    (void)look();
+    (void)scan();
     them->state = MU_NODE_STATE_LOST_GRACE;
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     them->state = MU_NODE_STATE_PENDING;
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     them->state = MU_NODE_STATE_UNCLEAN;
-    ck_assert_uint_eq(look(), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), "lost");
+    ck_assert_uint_eq(scan(), 2);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "lost");
     them->state = MU_NODE_STATE_DOWN;
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
 }
 END_TEST
 
 START_TEST(operations_are_told_where_they_ran)
 {
-    (void)look();
+    (void)scan();
     result(OTHER, "start", 0, 0, 0);
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     result(OURS, "monitor", 0, 7, 7);
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     result(OURS, "start", 0, 0, 0);
-    ck_assert_uint_eq(look(), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_task"), "start");
-    ck_assert_str_eq(told(0, "CRM_alert_rsc"), "web");
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), "ok");
+    ck_assert_uint_eq(scan(), 2);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_task"), "start");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_rsc"), "web");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "ok");
     result(OURS, "monitor", 10000, 0, 0);
-    ck_assert_uint_eq(look(), 2);
+    ck_assert_uint_eq(scan(), 2);
     result(OURS, "monitor", 10000, 7, 0);
-    ck_assert_uint_eq(look(), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_interval"), "10000");
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), "not running");
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 2);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_interval"), "10000");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "not running");
+    ck_assert_uint_eq(scan(), 0);
 }
 END_TEST
 
@@ -181,24 +181,24 @@ START_TEST(what_is_as_it_was_is_not_told_again)
 {
     struct mu_span bytes;
 
-    (void)look();
+    (void)scan();
     result(OURS, "start", 0, 0, 0);
     result(OURS, "monitor", 10000, 0, 0);
-    ck_assert_uint_eq(look(), 4);
+    ck_assert_uint_eq(scan(), 4);
     bytes = mu_alert_queue_encode(&book, &scratch);
     ck_assert_int_eq(mu_alert_queue_decode(&book, bytes), 0);
     ck_assert_uint_eq(book.runs_count, 8);
     state.next_call_id = 1;
     (void)mu_state_forget(&state, &(struct mu_state_filter){0});
     result(OURS, "monitor", 0, 0, 7);
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     result(OURS, "monitor", 10000, 0, 0);
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     result(OURS, "stop", 0, 0, 0);
-    ck_assert_uint_eq(look(), 2);
+    ck_assert_uint_eq(scan(), 2);
     /* It was started by somebody else since. */
     result(OURS, "monitor", 0, 0, 7);
-    ck_assert_uint_eq(look(), 2);
+    ck_assert_uint_eq(scan(), 2);
 }
 END_TEST
 
@@ -206,25 +206,25 @@ START_TEST(a_fencing_is_told_when_it_has_ended_or_failed)
 {
     struct mu_state_fence *fence;
 
-    (void)look();
+    (void)scan();
     fence = mu_state_add_fence(&state, 9);
     fence->target_id = OTHER;
     fence->executor_id = OURS;
     fence->action = "reboot";
     fence->device = fence->reason = "";
     fence->state = MU_FENCE_RUNNING;
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     fence->rounds = 1;
     fence->reason = "no light";
     fence->state = MU_FENCE_PAUSING;
-    ck_assert_uint_eq(look(), 2);
-    ck_assert_str_ne(told(0, "CRM_alert_rc"), "0");
-    ck_assert_ptr_nonnull(strstr(told(0, "CRM_alert_desc"), "no light"));
+    ck_assert_uint_eq(scan(), 2);
+    ck_assert_str_ne(variable_of(0, "CRM_alert_rc"), "0");
+    ck_assert_ptr_nonnull(strstr(variable_of(0, "CRM_alert_desc"), "no light"));
     fence->state = MU_FENCE_DONE;
-    ck_assert_uint_eq(look(), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_task"), "reboot");
-    ck_assert_str_eq(told(0, "CRM_alert_rc"), "0");
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 2);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_task"), "reboot");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_rc"), "0");
+    ck_assert_uint_eq(scan(), 0);
 }
 END_TEST
 
@@ -232,23 +232,23 @@ START_TEST(attributes_are_for_who_asks_for_them)
 {
     struct mu_state_node *us = mu_state_get_node(&state, OURS);
 
-    (void)look();
+    (void)scan();
     ck_assert(mu_state_set_attribute(&state, us, "other", "1"));
-    ck_assert_uint_eq(look(), 0);
+    ck_assert_uint_eq(scan(), 0);
     ck_assert(mu_state_set_attribute(&state, us, "pingd", "100"));
-    ck_assert_uint_eq(look(), 1);
-    ck_assert_str_eq(told(0, "CRM_alert_attribute_name"), "pingd");
-    ck_assert_str_eq(told(0, "CRM_alert_attribute_value"), "100");
+    ck_assert_uint_eq(scan(), 1);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_attribute_name"), "pingd");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_attribute_value"), "100");
     ck_assert(mu_state_set_attribute(&state, us, "pingd", NULL));
-    ck_assert_uint_eq(look(), 1);
-    ck_assert_str_eq(told(0, "CRM_alert_attribute_value"), "");
+    ck_assert_uint_eq(scan(), 1);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_attribute_value"), "");
 }
 END_TEST
 
 static uint32_t
-stand(const struct mu_alert_stand *how)
+stand(const struct mu_alert_health *how)
 {
-    const struct mu_alert_moment moment = {OURS, (int64_t)NOON_MS * 1000, &zone, now};
+    const struct mu_alert_context moment = {OURS, (int64_t)NOON_MS * 1000, &zone, now};
     uint32_t before = book.runs_count;
 
     ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, how, &moment, &scratch), 0);
@@ -261,18 +261,18 @@ START_TEST(a_service_without_a_way_back_is_told)
 {
     const struct mu_alert_down down[] = {{"db", "no disk"}, {"web", "no node"}};
 
-    (void)look();
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){.down = down, .down_count = 1}), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_kind"), "service");
-    ck_assert_str_eq(told(0, "CRM_alert_rsc"), "db");
-    ck_assert_ptr_nonnull(strstr(told(0, "CRM_alert_desc"), "no disk"));
+    (void)scan();
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){0}), 0);
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){.down = down, .down_count = 1}), 2);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "service");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_rsc"), "db");
+    ck_assert_ptr_nonnull(strstr(variable_of(0, "CRM_alert_desc"), "no disk"));
     ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)),
                      0);
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){.down = down, .down_count = 2}), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_rsc"), "web");
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){.down = down, .down_count = 1}), 0);
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){.down = down, .down_count = 2}), 2);
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){.down = down, .down_count = 2}), 2);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_rsc"), "web");
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){.down = down, .down_count = 1}), 0);
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){.down = down, .down_count = 2}), 2);
 }
 END_TEST
 
@@ -280,17 +280,17 @@ END_TEST
 START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
 {
     const struct mu_alert_down rows[] = {{"db", "n1: no score"}};
-    const struct mu_alert_stand vacant = {.vacant = rows, .vacant_count = 1};
-    const struct mu_alert_stand busy = {
-        .is_busy = true, .vacant = rows, .vacant_count = 1};
+    const struct mu_alert_health vacant = {.vacant = rows, .no_primary_count = 1};
+    const struct mu_alert_health busy = {
+        .is_busy = true, .vacant = rows, .no_primary_count = 1};
 
-    (void)look();
+    (void)scan();
     now.ms = 1000;
     ck_assert_uint_eq(stand(&vacant), 0);
     ck_assert_int_eq(mu_alert_next(&book.seen).ms, 61000);
     now.ms = 60999;
     ck_assert_uint_eq(stand(&vacant), 0);
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){0}), 0);
     ck_assert_int_eq(mu_alert_next(&book.seen).ms, INT64_MAX);
     ck_assert_uint_eq(stand(&busy), 0);
     ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)),
@@ -298,9 +298,9 @@ START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
     now = mu_alert_next(&book.seen);
     ck_assert_int_eq(now.ms, 120999);
     ck_assert_uint_eq(stand(&busy), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_kind"), "service");
-    ck_assert_str_eq(told(0, "CRM_alert_rsc"), "db");
-    ck_assert_str_eq(told(0, "CRM_alert_desc"),
+    ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "service");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_rsc"), "db");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"),
                      "db is running, but has had no promoted instance for a minute: n1: no score");
     now.ms += 1000000;
     ck_assert_uint_eq(stand(&vacant), 0);
@@ -310,19 +310,19 @@ END_TEST
 
 START_TEST(a_cluster_that_survives_less_is_told)
 {
-    const struct mu_alert_stand good = {.survives = "survives any 1 node"};
-    const struct mu_alert_stand bad = {.survives = "does not survive n2",
+    const struct mu_alert_health good = {.survives = "survives any 1 node"};
+    const struct mu_alert_health bad = {.survives = "does not survive n2",
                                        .lost_nodes = 1};
 
-    (void)look();
+    (void)scan();
     ck_assert_uint_eq(stand(&good), 0);
     ck_assert_uint_eq(stand(&bad), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_kind"), "resilience");
-    ck_assert_str_eq(told(0, "CRM_alert_desc"),
+    ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "resilience");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"),
                      "the cluster now does not survive n2 "
                      "(previously: survives any 1 node)");
     ck_assert_uint_eq(stand(&bad), 0);
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){0}), 0);
     ck_assert_uint_eq(stand(&good), 0);
     ck_assert_uint_eq(stand(&bad), 2);
 }
@@ -330,17 +330,17 @@ END_TEST
 
 START_TEST(an_outdated_verdict_is_a_baseline_and_raises_no_alert)
 {
-    struct mu_alert_stand bad = {
+    struct mu_alert_health bad = {
         .survives = "does not survive n2", .lost_nodes = 1, .is_outdated = true};
 
-    (void)look();
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){.survives = "survives any 1 node",
+    (void)scan();
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){.survives = "survives any 1 node",
                                                      .is_outdated = true}),
                       0);
     ck_assert_uint_eq(stand(&bad), 0);
     bad.is_outdated = false;
     ck_assert_uint_eq(stand(&bad), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_kind"), "resilience");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "resilience");
 }
 END_TEST
 
@@ -348,13 +348,13 @@ START_TEST(a_hazard_is_reported_once_while_it_lasts)
 {
     const struct mu_diagnostic disk = {
         .code = MU_CODE_NODE, .object = "state disk n2", .message = "n2 cannot write its state"};
-    const struct mu_alert_stand bad = {.hazards = &disk, .hazards_count = 1};
+    const struct mu_alert_health bad = {.hazards = &disk, .hazards_count = 1};
 
-    (void)look();
+    (void)scan();
     ck_assert_uint_eq(stand(&bad), 2);
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), disk.message);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), disk.message);
     ck_assert_uint_eq(stand(&bad), 0);
-    ck_assert_uint_eq(stand(&(struct mu_alert_stand){0}), 0);
+    ck_assert_uint_eq(stand(&(struct mu_alert_health){0}), 0);
     ck_assert_uint_eq(stand(&bad), 2);
 }
 END_TEST
@@ -374,7 +374,7 @@ START_TEST(times_look_as_date_writes_them)
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        ck_assert_str_eq(mu_moment_text_make(&scratch, rows[i].format,
+        ck_assert_str_eq(mu_time_format_custom(&scratch, rows[i].format,
                                              (int64_t)NOON_MS * 1000 + 45,
                                              &zone),
                          rows[i].text);
@@ -386,23 +386,23 @@ END_TEST
 
 enum { THIRD = 3, QUIET_MS = 5000, GATHER_MS = 10000 };
 
-static const struct mu_alert_stand idle_stand;
-static const struct mu_alert_stand busy_stand = {.is_busy = true};
+static const struct mu_alert_health idle_stand;
+static const struct mu_alert_health busy_stand = {.is_busy = true};
 static const struct mu_alert_down web_down = {"web", "no node can run it"};
-static const struct mu_alert_stand down_stand = {.down = &web_down, .down_count = 1};
+static const struct mu_alert_health down_stand = {.down = &web_down, .down_count = 1};
 static struct mu_state_member incident_members[3];
 
 /* Returns how many messages this node sends after 'ms'. The book is stored and read
  * back each time, as if the daemon had been restarted. */
 static uint32_t
-after(int64_t ms, const struct mu_alert_stand *stand)
+after(int64_t ms, const struct mu_alert_health *health)
 {
     uint32_t before = book.runs_count;
-    struct mu_alert_moment moment = {OURS, (int64_t)NOON_MS * 1000, &zone, now};
+    struct mu_alert_context moment = {OURS, (int64_t)NOON_MS * 1000, &zone, now};
 
-    (void)look();
+    (void)scan();
     now = moment.now = mu_instant_after(now, ms);
-    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, stand, &moment, &scratch), 0);
+    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, health, &moment, &scratch), 0);
     ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
     return book.runs_count - before;
 }
@@ -467,9 +467,9 @@ fail_monitor(void)
 static void
 assert_report(const char *incident, const char *phase, const char *severity)
 {
-    ck_assert_str_eq(told(0, "CRM_alert_incident"), incident);
-    ck_assert_str_eq(told(0, "CRM_alert_phase"), phase);
-    ck_assert_str_eq(told(0, "CRM_alert_severity"), severity);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_incident"), incident);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_phase"), phase);
+    ck_assert_str_eq(variable_of(0, "CRM_alert_severity"), severity);
 }
 
 START_TEST(the_loss_of_the_sender_is_one_incident)
@@ -480,14 +480,14 @@ START_TEST(the_loss_of_the_sender_is_one_incident)
     set_node(OTHER, MU_NODE_STATE_DOWN);
     ck_assert_uint_eq(after(100, &idle_stand), 1);
     assert_report("node:them", "begin", "warning");
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), "lost");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "lost");
     ck_assert_uint_eq(after(3600000, &idle_stand), 0);
     set_node(OTHER, MU_NODE_STATE_ACTIVE);
     ck_assert_uint_eq(after(100, &idle_stand), 0);
     ck_assert_int_eq(mu_alert_incident_next(&book.incidents, now).ms, now.ms + QUIET_MS);
     ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
     assert_report("node:them", "end", "warning");
-    ck_assert_str_eq(told(0, "CRM_alert_desc"), "member");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "member");
     ck_assert_uint_eq(book.incidents.faults_count, 0);
 }
 END_TEST
@@ -533,11 +533,11 @@ START_TEST(a_lesser_fault_outlasts_its_incident)
     incident_setup(OURS, "enabled", "true");
     set_node(OTHER, MU_NODE_STATE_DOWN);
     ck_assert_uint_eq(after(100, &down_stand), 1);
-    ck_assert_str_eq(told(0, "CRM_alert_summary"),
+    ck_assert_str_eq(variable_of(0, "CRM_alert_summary"),
                      "web is down: no node can run it; node them is lost");
     ck_assert_uint_eq(after(100, &idle_stand), 0);
     ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 2);
-    ck_assert_str_eq(told(1, "CRM_alert_phase"), "end");
+    ck_assert_str_eq(variable_of(1, "CRM_alert_phase"), "end");
     assert_report("node:them", "begin", "warning");
 }
 END_TEST
@@ -552,12 +552,12 @@ START_TEST(repeated_failures_are_one_incident)
     assert_report("failure:web", "begin", "warning");
     ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
     assert_report("failure:web", "end", "warning");
-    ck_assert_str_eq(told(0, "CRM_alert_rc"), told(0, "CRM_alert_target_rc"));
+    ck_assert_str_eq(variable_of(0, "CRM_alert_rc"), variable_of(0, "CRM_alert_target_rc"));
 }
 END_TEST
 
 static const char *const web_id = "web";
-static const struct mu_alert_stand unresolved_stand = {.unresolved = &web_id,
+static const struct mu_alert_health unresolved_stand = {.unresolved = &web_id,
                                                        .unresolved_count = 1};
 
 START_TEST(maintenance_neither_begins_nor_ends_an_incident)
@@ -588,7 +588,7 @@ END_TEST
 
 START_TEST(a_lost_node_without_a_fence_device_is_critical)
 {
-    const struct mu_alert_stand bare = {.lacks_fence_device = true};
+    const struct mu_alert_health bare = {.lacks_fence_device = true};
 
     incident_setup(OURS, "min-severity", "critical");
     ck_assert_uint_eq(after(100, &bare), 0);
@@ -607,7 +607,7 @@ START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
 {
     struct mu_diagnostic witness = {
         .code = MU_CODE_SELF_FENCING, .object = "witness", .message = "it is starting"};
-    const struct mu_alert_stand bad = {.hazards = &witness, .hazards_count = 1};
+    const struct mu_alert_health bad = {.hazards = &witness, .hazards_count = 1};
 
     incident_setup(OURS, "timeout", "30s");
     for (int i = 0; i < 3; i++) {
@@ -619,23 +619,23 @@ START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
     witness.message = "wrong key";
     ck_assert_uint_eq(after(GATHER_MS, &bad), 1);
     assert_report("hazard:witness", "begin", "warning");
-    ck_assert_str_eq(told(0, "CRM_alert_summary"), "wrong key");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_summary"), "wrong key");
     ck_assert_uint_eq(after(GATHER_MS, &idle_stand), 0);
     ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
-    ck_assert_str_eq(told(0, "CRM_alert_phase"), "end");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_phase"), "end");
 }
 END_TEST
 
 START_TEST(each_reset_of_a_node_is_one_incident)
 {
     struct mu_alert_reset reset = {"third", "its lease expired at noon"};
-    const struct mu_alert_stand back = {.resets = &reset, .resets_count = 1};
+    const struct mu_alert_health back = {.resets = &reset, .resets_count = 1};
 
     incident_setup(OURS, "timeout", "30s");
     ck_assert_uint_eq(after(0, &back), 1);
     assert_report("reset:third", "begin", "warning");
     ck_assert_uint_eq(after(QUIET_MS, &back), 1);
-    ck_assert_str_eq(told(0, "CRM_alert_phase"), "end");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_phase"), "end");
     /* A restart of its daemon removes the report for a while. */
     ck_assert_uint_eq(after(GATHER_MS, &idle_stand), 0);
     ck_assert_uint_eq(after(GATHER_MS, &idle_stand), 0);
@@ -687,7 +687,7 @@ START_TEST(an_exit_reason_is_sent_without_secrets)
     fail_monitor()->exit_reason =
         "MARK-configured refused by postgres://u:MARK1@h/db password=MARK2";
     ck_assert_uint_eq(after(100, &idle_stand), 1);
-    ck_assert_ptr_nonnull(strstr(told(0, "CRM_alert_summary"), "refused by postgres://"));
+    ck_assert_ptr_nonnull(strstr(variable_of(0, "CRM_alert_summary"), "refused by postgres://"));
     ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
     assert_no_secret();
 }
@@ -698,7 +698,7 @@ static uint32_t
 wait_for(uint32_t node_id, const char *awaited, int64_t ms)
 {
     uint32_t before = book.runs_count;
-    struct mu_alert_moment moment = {node_id, (int64_t)NOON_MS * 1000, &zone, now};
+    struct mu_alert_context moment = {node_id, (int64_t)NOON_MS * 1000, &zone, now};
 
     now = moment.now = mu_instant_after(now, ms);
     ck_assert_uint_eq(mu_alert_queue_wait(&book, &state, awaited, &moment, &scratch), 0);
@@ -712,7 +712,7 @@ START_TEST(a_cold_start_that_waits_is_one_incident)
     ck_assert_uint_eq(wait_for(OURS, "them, third", 0), 0);
     ck_assert_uint_eq(wait_for(OURS, "third", 60000), 1);
     assert_report("quorum:start", "begin", "critical");
-    ck_assert_ptr_nonnull(strstr(told(0, "CRM_alert_summary"), "waiting for third"));
+    ck_assert_ptr_nonnull(strstr(variable_of(0, "CRM_alert_summary"), "waiting for third"));
     ck_assert_uint_eq(wait_for(OURS, "third", 3600000), 0);
     state.is_quorate = state.had_quorum = false;
     ck_assert_uint_eq(after(100, &idle_stand) + after(QUIET_MS, &idle_stand), 0);

@@ -418,7 +418,7 @@ START_TEST(a_response_follows_earlier_events)
     (void)ask_worker(&twin, ASK("events", ""));
     mu_text_buffer_init(&output, &arena);
     mu_api_access_notify(api, last_client, "[1]", 3);
-    mu_api_access_tell(api, last_client, json_true());
+    mu_api_access_respond_unfiltered(api, last_client, json_true());
     mu_api_request(api, last_client, &twin, version, strlen(version));
     ck_assert_ptr_nonnull(strstr(await(3), "[1]{\"result\":true}{\"result\":{\"program\""));
 }
@@ -485,7 +485,7 @@ view_describe(const struct mu_acl_view *view, const struct mu_doc_element *whole
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &arena);
-    mu_text_buffer_add(&text, "%d%d%d%d %zu ", view->is_open, view->is_blind, view->is_writer,
+    mu_text_buffer_add(&text, "%d%d%d%d %zu ", view->is_open, view->is_all_hidden, view->is_writer,
                        view->is_status_hidden, (size_t)view->secrets.count);
     for (const struct mu_doc_element *one = whole; one; one = mu_doc_walk(one, whole)) {
         const char *id = mu_doc_get(one, "id") ? mu_doc_get(one, "id") : "";
@@ -526,7 +526,7 @@ START_TEST(folded_histories_give_the_same_cib)
     configure(roles[_i / 2].rules);
     whole = ask(direct, &root, request);
     expected =
-        mu_acl_view_cut(mu_api_access_client(direct, &twin).view, whole, strlen(whole), false);
+        mu_acl_view_filter(mu_api_access_client(direct, &twin).view, whole, strlen(whole), false);
     ck_assert_int_eq(strcmp(ask(direct, &olga, request), expected), 0);
     free(expected);
 }
@@ -620,7 +620,7 @@ START_TEST(a_remote_node_is_referred_to_a_member)
     struct mu_api_credentials remote;
 
     mu_credentials_make_remote(
-        "w1", &(struct mu_ask){.is_root = true, .may_change = true, .user = "root"}, &remote);
+        "w1", &(struct mu_api_frame){.is_root = true, .may_change = true, .user = "root"}, &remote);
     configure(WRITE_ALL);
     job_add();
     assert_contains(ask(direct, &olga, request), "owner and root");

@@ -8,7 +8,7 @@
 
 #include "api/authorize.h"
 #include "api/permissions.h"
-#include "api/remote_pace.h"
+#include "api/remote_throttle.h"
 #include "api/request.h"
 #include "api/schedule_remote.h"
 #include "base/text.h"
@@ -378,7 +378,7 @@ remote_authorize(const char *node, bool is_root, const char *request)
     struct mu_api_credentials who;
 
     mu_credentials_make_remote(
-        node, &(struct mu_ask){.is_root = is_root, .may_change = true, .user = "root"}, &who);
+        node, &(struct mu_api_frame){.is_root = is_root, .may_change = true, .user = "root"}, &who);
     ck_assert(!mu_authorize_is_job_owner(&who, &(struct mu_job){.user = "root"}));
     return authorize(&who, json_loads(request, 0, NULL));
 }
@@ -439,7 +439,7 @@ START_TEST(the_changes_of_a_remote_node_leave_time_for_plans)
 {
     static const int64_t PLAN_MS[] = {100, 2000, INT32_MAX};
     static const uint64_t PLANS_MIN[] = {100, 20, 0};
-    struct mu_remote_pace pace = {0};
+    struct mu_remote_throttle pace = {0};
     int64_t changed_ms = 0;
 
     for (int64_t now_ms = 20; now_ms <= 60000; now_ms += 20) {
@@ -447,11 +447,11 @@ START_TEST(the_changes_of_a_remote_node_leave_time_for_plans)
             state.is_plan_dropped = false;
             state.plan_number++;
         }
-        if (mu_remote_pace_admit(&pace, &state, (struct mu_instant){now_ms})) {
+        if (mu_remote_throttle_admit(&pace, &state, (struct mu_instant){now_ms})) {
             state.is_plan_dropped = true;
             changed_ms = now_ms;
         }
-        ck_assert_int_le(now_ms - changed_ms, MU_REMOTE_PACE_WAIT_MS);
+        ck_assert_int_le(now_ms - changed_ms, MU_REMOTE_THROTTLE_WAIT_MS);
     }
     ck_assert_uint_ge(state.plan_number, PLANS_MIN[_i]);
 }
@@ -485,7 +485,7 @@ START_TEST(a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it)
     ck_assert_int_eq(mu_state_set_config(&state, span, &err), 0);
     (void)mu_state_add_node(&state, 2, "w1");
     mu_state_put_history(&state, &started)->exit_reason = "";
-    mu_credentials_make_remote("w1", &(struct mu_ask){.is_root = true, .user = "root"}, &who);
+    mu_credentials_make_remote("w1", &(struct mu_api_frame){.is_root = true, .user = "root"}, &who);
     rc = mu_schedule_remote_read(&reader, &state, &who, request, &entry);
     ck_assert_msg(rc == (_i ? -EPERM : 0), "%d: %s", rc, err.text);
     json_decref(request);

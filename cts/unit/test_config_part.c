@@ -63,7 +63,7 @@ whole_read(struct mu_arena *to, const char *xml,
 /* Everything that a configuration says of its resources, as text. */
 
 static void
-blocks_tell(struct mu_text_buffer *text, const struct mu_config_blocks *blocks)
+blocks_describe(struct mu_text_buffer *text, const struct mu_config_blocks *blocks)
 {
     for (uint32_t i = 0; i < blocks->count; i++) {
         const struct mu_config_block *block = &blocks->blocks[i];
@@ -80,7 +80,7 @@ blocks_tell(struct mu_text_buffer *text, const struct mu_config_blocks *blocks)
 }
 
 static void
-resource_tell(struct mu_text_buffer *text,
+resource_describe(struct mu_text_buffer *text,
               const struct mu_config_resource *resource)
 {
     mu_text_buffer_add(
@@ -92,29 +92,29 @@ resource_tell(struct mu_text_buffer *text,
         resource->type ? resource->type : "-", resource->is_legacy_master,
         resource->template_id ? resource->template_id : "-",
         resource->is_only_kept);
-    blocks_tell(text, &resource->params);
-    blocks_tell(text, &resource->meta);
-    blocks_tell(text, &resource->utilization);
+    blocks_describe(text, &resource->params);
+    blocks_describe(text, &resource->meta);
+    blocks_describe(text, &resource->utilization);
     for (uint32_t i = 0; i < resource->ops_count; i++) {
         const struct mu_config_op *op = &resource->ops[i];
 
         mu_text_buffer_add(text, " op %s %s %" PRId64 " %d %d", op->id,
                            op->name, op->interval_ms, op->is_off,
                            op->is_doubled);
-        blocks_tell(text, &op->meta);
-        blocks_tell(text, &op->params);
+        blocks_describe(text, &op->meta);
+        blocks_describe(text, &op->params);
     }
     mu_text_buffer_add(text, "\n");
 }
 
 static const char *
-config_tell(const struct mu_config *config)
+config_describe(const struct mu_config *config)
 {
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &scratch);
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        resource_tell(&text, &config->resources[i]);
+        resource_describe(&text, &config->resources[i]);
         ck_assert_uint_eq(
             mu_config_find_resource(config, config->resources[i].id), i);
     }
@@ -342,7 +342,7 @@ START_TEST(a_part_gives_what_the_whole_gives)
         } else {
             ck_assert_int_eq(whole_read(&arena, after, &config), 0);
         }
-        ck_assert_str_eq(config_tell(config), config_tell(whole));
+        ck_assert_str_eq(config_describe(config), config_describe(whole));
         free(before);
         before = strdup(after);
     }

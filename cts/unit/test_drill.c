@@ -139,7 +139,7 @@ START_TEST(the_later_drill_wins_despite_its_clock)
     json_t *stale = json_deep_copy(table);
     json_t *rows = parse("{'k': {'result': 'passed', 'at': 100}, 'invalid': 7}");
 
-    mu_drill_results_enter(table, rows);
+    mu_drill_results_record(table, rows);
     ck_assert(!mu_drill_results_merge(table, stale));
     ck_assert(mu_drill_results_merge(stale, table));
     ck_assert_uint_eq(json_object_size(stale), 1);
@@ -188,7 +188,7 @@ count_after(json_t *table, const char *fields, const char *result)
     int64_t count;
 
     mu_drill_results_add(rows, test, &world.snapshot, &world.arena);
-    mu_drill_results_enter(table, rows);
+    mu_drill_results_record(table, rows);
     summary = mu_drill_results_summarize(table, world.snapshot.config, &world.arena);
     count = mu_field_number(json_object_get(summary, "counts"), result);
     json_decref(summary);

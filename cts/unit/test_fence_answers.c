@@ -20,7 +20,7 @@ struct way {
 
 /* Returns whether n2 can be fenced, by three ways at most. */
 static bool
-judge(const struct way *ways, bool is_member)
+evaluate(const struct way *ways, bool is_member)
 {
     json_t *machines = json_array();
     json_t *nodes;
@@ -37,7 +37,7 @@ judge(const struct way *ways, bool is_member)
                       "device", ways[i].device, "level", ways[i].level, "state",
                       ways[i].state));
     }
-    nodes = mu_fence_answers_judge(machines);
+    nodes = mu_fence_answers_evaluate(machines);
     ck_assert_uint_eq(json_array_size(nodes), json_array_size(machines));
     is_good = json_is_true(
         json_object_get(json_array_get(nodes, 0), "can_be_fenced"));
@@ -70,7 +70,7 @@ START_TEST(one_whole_level_is_enough)
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        ck_assert_msg(judge(cases[i].ways, cases[i].is_member) ==
+        ck_assert_msg(evaluate(cases[i].ways, cases[i].is_member) ==
                           cases[i].can_be_fenced,
                       "case %zu", i);
     }
@@ -80,7 +80,7 @@ END_TEST
 START_TEST(a_silent_member_is_named_if_no_device_was_reported)
 {
     json_t *machines = json_pack("[{s:s, s:b, s:n}]", "node", "n1", "member", 1, "facts");
-    json_t *nodes = mu_fence_answers_judge(machines);
+    json_t *nodes = mu_fence_answers_evaluate(machines);
 
     ck_assert_str_eq(json_string_value(json_object_get(json_array_get(nodes, 0), "hint")),
                      "node \"n1\" did not respond, so its devices were not checked");
@@ -108,7 +108,7 @@ START_TEST(what_is_no_answer_counts_as_none)
         size_t k;
 
         ck_assert_ptr_nonnull(machines);
-        nodes = mu_fence_answers_judge(machines);
+        nodes = mu_fence_answers_evaluate(machines);
         json_array_foreach(nodes, k, node)
         {
             ck_assert(!json_is_true(json_object_get(node, "can_be_fenced")));

@@ -182,9 +182,9 @@ START_TEST(what_is_forgotten_is_looked_for_again)
     node = strcmp(place_of(snapshot, "web"), "n1") == 0 ? 0 : 1;
     next = mu_inject_resource_failed(&arena, snapshot, node, "web", false);
     ck_assert_uint_gt(next->status->nodes[node].attributes_count, 0);
-    next = mu_inject_forgotten(&arena, next, node, web, false);
+    next = mu_inject_cleanup(&arena, next, node, web, false);
     ck_assert_uint_eq(next->status->nodes[node].attributes_count, 0);
-    next = mu_inject_forgotten(&arena, next, node, web, true);
+    next = mu_inject_cleanup(&arena, next, node, web, true);
     ck_assert_uint_eq(next->status->nodes[node].resources_count,
                       snapshot->status->nodes[node].resources_count - 1);
     ck_assert_uint_gt(mu_sched_plan(&arena, next, 0)->actions_count, 0);

@@ -75,7 +75,7 @@ grant(uint64_t id, uint32_t part, uint32_t node_id)
 }
 
 static void
-end(uint64_t number, uint32_t node_id, enum mu_job_how how, int rc)
+end(uint64_t number, uint32_t node_id, enum mu_job_end_cause how, int rc)
 {
     (void)apply((struct mu_job_entry){.type = MU_JOB_ENTRY_END,
                                       .number = number,
@@ -92,37 +92,37 @@ lose(uint32_t node_id)
 }
 
 static int
-say(uint64_t id, enum mu_job_word word, const char *user)
+control(uint64_t id, enum mu_job_control word, const char *user)
 {
     return apply((struct mu_job_entry){
-                     .type = MU_JOB_ENTRY_WORD, .id = id, .word = word, .user = user})
+                     .type = MU_JOB_ENTRY_CONTROL, .id = id, .word = word, .user = user})
         .error;
 }
 
-static struct mu_job_room rooms[3][2];
+static struct mu_job_capacity rooms[3][2];
 static struct mu_job_node nodes[3];
 
 /* Three unequal nodes. */
-static struct mu_job_scene
-scene_make(void)
+static struct mu_job_context
+context_make(void)
 {
     static const char *const names[] = {"node1", "node2", "node3"};
 
     for (uint32_t i = 0; i < 3; i++) {
-        rooms[i][0] = (struct mu_job_room){"cpu", 4 << i, 4 << i};
-        rooms[i][1] = (struct mu_job_room){"memory", 16, 16};
+        rooms[i][0] = (struct mu_job_capacity){"cpu", 4 << i, 4 << i};
+        rooms[i][1] = (struct mu_job_capacity){"memory", 16, 16};
         nodes[i] = (struct mu_job_node){.id = i + 1,
                                         .name = names[i],
                                         .life = i + 1,
                                         .rooms = rooms[i],
                                         .rooms_count = 2};
     }
-    return (struct mu_job_scene){
+    return (struct mu_job_context){
         .jobs = &jobs, .nodes = nodes, .nodes_count = 3, .wall_ms = 1000};
 }
 
 static uint32_t
-pick(struct mu_job_scene *scene, struct mu_job_entry **entries)
+pick(struct mu_job_context *scene, struct mu_job_entry **entries)
 {
     return mu_job_pick(scene, &scratch, 1000, entries);
 }
@@ -162,7 +162,7 @@ END_TEST
 START_TEST(nodes_refuse)
 {
     struct mu_job once = job_of(2);
-    struct mu_job_scene scene;
+    struct mu_job_context scene;
     struct mu_job_entry *entries = NULL;
     const struct mu_job *job = NULL;
     uint64_t id;
@@ -171,18 +171,18 @@ START_TEST(nodes_refuse)
     id = submit(once);
     for (uint32_t round = 0; round < 2; round++) {
         for (uint32_t tried = 0; tried < 3; tried++) {
-            scene = scene_make();
+            scene = context_make();
             ck_assert_uint_eq(pick(&scene, &entries), 2);
             for (uint32_t i = 0; i < 2; i++) {
                 end(grant(id, entries[i].part, 3 - tried), 3 - tried, MU_JOB_REFUSED, 0);
             }
         }
-        scene = scene_make();
+        scene = context_make();
         ck_assert_uint_eq(pick(&scene, &entries), 1);
         ck_assert_int_eq(entries[0].type, MU_JOB_ENTRY_GIVE_UP);
         job = mu_job_table_find(&jobs, id);
         if (round == 0) { /* Somebody has mended a node, and says so. */
-            ck_assert_int_eq(say(id, MU_JOB_RELEASE, "ann"), 0);
+            ck_assert_int_eq(control(id, MU_JOB_RELEASE, "ann"), 0);
             (void)apply(entries[0]);
             ck_assert_uint_eq(mu_job_waiting(job), 2);
         }
@@ -198,13 +198,13 @@ END_TEST
 /* A node that is away may know better; one that is too small never will. */
 START_TEST(nodes_that_may_still_take_it)
 {
-    struct mu_job_scene scene;
+    struct mu_job_context scene;
     struct mu_job_entry *entries;
     uint64_t id = submit(job_of(1));
 
     end(grant(id, 1, 1), 1, MU_JOB_REFUSED, 0);
     end(grant(id, 1, 2), 2, MU_JOB_REFUSED, 0);
-    scene = scene_make();
+    scene = context_make();
     nodes[2].obstacle = "it is down";
     ck_assert_uint_eq(pick(&scene, &entries), 0);
     ck_assert_str_eq(mu_job_why(&scene, mu_job_table_find(&jobs, id), &scratch),
@@ -220,7 +220,7 @@ START_TEST(forgets_schedules)
 {
     struct mu_job job = job_of(1);
     struct mu_job_entry forget = {
-        .type = MU_JOB_ENTRY_FORGET, .text = "nightly", .due_ms = 4000};
+        .type = MU_JOB_ENTRY_REMOVE_SERIES, .text = "nightly", .due_ms = 4000};
 
     job.series = "nightly";
     job.due_ms = 5000;
@@ -250,7 +250,7 @@ START_TEST(node_dies)
     lose(1);
     ck_assert_uint_eq(mu_job_table_find(&jobs, second)->counts.lost, 1);
     ck_assert_uint_eq(grant(second, 1, 2), 0);
-    ck_assert_int_eq(say(second, MU_JOB_RETRY, "ann"), -EPROTO);
+    ck_assert_int_eq(control(second, MU_JOB_RETRY, "ann"), -EPROTO);
     ck_assert_uint_eq(mu_job_waiting(mu_job_table_find(&jobs, first)), 1);
     end(run, 1, MU_JOB_EXITED, 0); /* Too late: it will be done again. */
     ck_assert_uint_gt(grant(first, 1, 2), run);
@@ -284,8 +284,8 @@ START_TEST(waits_for_success)
     ck_assert_uint_eq(grant(second, 1, 1), 0);
     end(grant(first, 1, 1), 1, MU_JOB_EXITED, 1);
     ck_assert_uint_eq(grant(second, 1, 1), 0);
-    ck_assert_int_eq(say(first, MU_JOB_RETRY, "eve"), -EACCES);
-    ck_assert_int_eq(say(first, MU_JOB_RETRY, "root"), 0);
+    ck_assert_int_eq(control(first, MU_JOB_RETRY, "eve"), -EACCES);
+    ck_assert_int_eq(control(first, MU_JOB_RETRY, "root"), 0);
     end(grant(first, 1, 1), 1, MU_JOB_EXITED, 0);
     ck_assert_uint_ne(grant(second, 1, 1), 0);
 }
@@ -322,13 +322,13 @@ START_TEST(cancel_array)
     uint64_t id = submit(job_of(100));
     uint64_t run = grant(id, 1, 1);
 
-    ck_assert_int_eq(say(id, MU_JOB_CANCEL, "ann"), 0);
+    ck_assert_int_eq(control(id, MU_JOB_CANCEL, "ann"), 0);
     ck_assert_int_eq(mu_job_table_find(&jobs, id)->ended_ms, 0);
     ck_assert_int_eq(jobs.runs[0].stop, MU_JOB_STOP_CANCEL);
     end(run, 1, MU_JOB_STOPPED, 15);
     ck_assert_uint_eq(mu_job_table_find(&jobs, id)->counts.cancelled, 100);
-    ck_assert_int_eq(say(id, MU_JOB_CANCEL, "ann"), -EALREADY);
-    ck_assert_int_eq(say(id, MU_JOB_RETRY, "ann"), 0);
+    ck_assert_int_eq(control(id, MU_JOB_CANCEL, "ann"), -EALREADY);
+    ck_assert_int_eq(control(id, MU_JOB_RETRY, "ann"), 0);
     ck_assert_uint_eq(mu_job_waiting(mu_job_table_find(&jobs, id)), 100);
 }
 END_TEST
@@ -356,13 +356,13 @@ START_TEST(random_steps)
     mu_prng_init(&prng, (uint64_t)_i);
     for (uint32_t step = 0; step < 3000; step++) {
         struct mu_job_entry entry = {
-            .type = (enum mu_job_entry_type)mu_prng_below(&prng, MU_JOB_ENTRY_FORGET),
+            .type = (enum mu_job_entry_type)mu_prng_below(&prng, MU_JOB_ENTRY_REMOVE_SERIES),
             .job = job_of((uint32_t)mu_prng_below(&prng, 9) + 1),
             .wall_ms = step + 1,
-            .word = (enum mu_job_word)mu_prng_below(&prng, 4),
+            .word = (enum mu_job_control)mu_prng_below(&prng, 4),
             .node_id = (uint32_t)mu_prng_below(&prng, 3),
             .stop = (enum mu_job_stop)mu_prng_below(&prng, 3),
-            .how = (enum mu_job_how)mu_prng_below(&prng, 5),
+            .how = (enum mu_job_end_cause)mu_prng_below(&prng, 5),
             .rc = (int32_t)mu_prng_below(&prng, 2),
         };
         const struct mu_job *job;

@@ -52,13 +52,13 @@ entry_draw(struct mu_prng *prng, const struct mu_jobs *jobs, int64_t wall_ms)
     struct mu_job_entry entry = {.wall_ms = wall_ms, .user = "ann", .text = "daily"};
     const struct mu_job *job;
 
-    entry.type = (enum mu_job_entry_type)draw(prng, MU_JOB_ENTRY_FORGET + 6);
-    entry.type = entry.type <= MU_JOB_ENTRY_FORGET ? entry.type : entry.type % 3;
-    entry.word = (enum mu_job_word)(draw(prng, 7) % 5 % 4);
+    entry.type = (enum mu_job_entry_type)draw(prng, MU_JOB_ENTRY_REMOVE_SERIES + 6);
+    entry.type = entry.type <= MU_JOB_ENTRY_REMOVE_SERIES ? entry.type : entry.type % 3;
+    entry.word = (enum mu_job_control)(draw(prng, 7) % 5 % 4);
     entry.node_id = draw(prng, 2);
     entry.life = draw(prng, 8) == 0 ? 1 : 0;
     entry.stop = (enum mu_job_stop)draw(prng, 3);
-    entry.how = (enum mu_job_how)(draw(prng, 8) % 5);
+    entry.how = (enum mu_job_end_cause)(draw(prng, 8) % 5);
     entry.rc = (int32_t)draw(prng, 2);
     entry.id = jobs->next_job - 1 - draw(prng, 6);
     entry.due_ms = wall_ms / 50;

@@ -135,7 +135,7 @@ start(int64_t id)
 }
 
 static void
-finish(int64_t number, enum mu_job_how how, int32_t rc)
+finish(int64_t number, enum mu_job_end_cause how, int32_t rc)
 {
     (void)apply((struct mu_job_entry){
         .type = MU_JOB_ENTRY_END, .number = (uint64_t)number, .how = how, .rc = rc});
@@ -497,7 +497,7 @@ random_step(struct mu_prng *prng)
     } else if (action < 9 && id > 0) {
         (void)start(id);
     } else if (state.jobs.runs_count > 0) {
-        finish((int64_t)state.jobs.runs[0].number, (enum mu_job_how)(first % 5), first >= 5);
+        finish((int64_t)state.jobs.runs[0].number, (enum mu_job_end_cause)(first % 5), first >= 5);
     }
 }
 

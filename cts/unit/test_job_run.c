@@ -25,12 +25,12 @@
 
 static struct mu_stage stage;
 static struct mu_job_runner *runner;
-static char folder[128];
+static char directory[128];
 
 /* The newest end. */
 static struct {
     uint64_t number;
-    enum mu_job_how how;
+    enum mu_job_end_cause how;
     int32_t rc;
     char text[256];
     unsigned count;
@@ -52,7 +52,7 @@ static void
 runner_make(void)
 {
     const struct mu_job_run_config config = {.loop = stage.loop,
-                                             .folder = folder,
+                                             .folder = directory,
                                              .program = JOB_PROGRAM,
                                              .function = on_end};
     struct mu_errbuf err = {0};
@@ -64,7 +64,7 @@ static void
 setup(void)
 {
     mu_stage_open(&stage, "job-run");
-    snprintf(folder, sizeof(folder), "%s/jobs", stage.folder);
+    snprintf(directory, sizeof(directory), "%s/jobs", stage.folder);
     memset(&end, 0, sizeof(end));
     runner_make();
 }
@@ -120,7 +120,7 @@ run(uint64_t number, const char *script)
 {
     struct mu_job_order order = order_make(number, script);
 
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_uint_eq(end.number, number);
 }
@@ -192,21 +192,21 @@ START_TEST(begins_a_number_once)
 {
     struct mu_job_order order = order_make(5, "echo x >>count; sleep 0.2");
 
-    mu_job_run_begin(runner, &order);
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     /* Asked again, it says the same again. */
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     /* So does the next daemon, until it is taken. */
     mu_job_runner_free(runner);
     runner_make();
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(lines("count"), 1);
-    mu_job_run_taken(runner, 5);
+    mu_job_run_acknowledge(runner, 5);
     ck_assert_str_eq(printed(5), "");
 }
 END_TEST
@@ -216,12 +216,12 @@ START_TEST(outlives_the_daemon)
     struct mu_job_order order =
         order_make(6, "echo x >>began; while [ ! -e go ]; do sleep 0.01; done; exit 3");
 
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("began", 1);
     mu_job_runner_free(runner);
     runner_make();
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     mu_stage_run(&stage, 100);
     ck_assert_uint_eq(end.count, 0);
     mu_stage_write(&stage, "go", "", 0600);
@@ -243,7 +243,7 @@ START_TEST(ends_all_of_it_at_its_limit)
     int count;
 
     order.limit_ms = 500;
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_LATE);
     count = lines("alive");
@@ -271,7 +271,7 @@ START_TEST(ends_when_it_is_asked_to)
     struct mu_job_order order =
         order_make(9, "trap 'exit 0' TERM; echo x >>began; while :; do sleep 0.01; done");
 
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("began", 1);
     mu_job_run_stop(runner, 9);
@@ -280,7 +280,7 @@ START_TEST(ends_when_it_is_asked_to)
     /* Asked for before it began: it does not begin. */
     order.number = 10;
     mu_job_run_stop(runner, 10);
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_STOPPED);
     ck_assert_int_eq(lines("began"), 1);
@@ -307,7 +307,7 @@ START_TEST(leaves_nothing_when_its_supervisor_is_killed)
     pid_t supervisor;
     int count;
 
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("alive", 1);
     supervisor = mu_job_record_holder(record_of(11));
@@ -316,7 +316,7 @@ START_TEST(leaves_nothing_when_its_supervisor_is_killed)
     if (_i == 1) { /* The next daemon finds it so. */
         mu_job_runner_free(runner);
         runner_make();
-        mu_job_run_begin(runner, &order);
+        mu_job_run_start(runner, &order);
     }
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_SIGNALLED);
@@ -341,7 +341,7 @@ START_TEST(reuses_a_supervisor_within_a_job_only)
     run(2, "echo $PPID");
     ck_assert_str_eq(printed(2), first);
     order.job++;
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_str_ne(printed(3), first);
     /* The death of an idle supervisor costs no run. */
@@ -359,7 +359,7 @@ START_TEST(a_late_stop_does_not_hit_the_next_run)
     unsigned count = end.count;
 
     order.spec.words = (const char *[]){"sh", "-c", "until [ -e go ]; do sleep 0.01; done", NULL};
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     mu_stage_run(&stage, 50);
     mu_stage_write(&stage, "go", "", 0600);
     for (int i = 0; i < 10000 && !header.has_result; i++) {
@@ -383,12 +383,12 @@ START_TEST(reuses_the_record_of_a_silent_run_and_remembers_it)
 
     run(1, "echo x >>count");
     ck_assert_int_eq(stat(record_of(1), &first), 0);
-    mu_job_run_taken(runner, 1);
+    mu_job_run_acknowledge(runner, 1);
     run(2, "echo two; exit 2");
     ck_assert_int_eq(end.rc, 2);
     ck_assert_int_eq(stat(record_of(2), &second), 0);
     ck_assert_uint_eq(second.st_ino, first.st_ino);
-    mu_job_run_taken(runner, 2);
+    mu_job_run_acknowledge(runner, 2);
     run(3, "true");
     mu_job_runner_free(runner);
     runner_make();
@@ -413,7 +413,7 @@ START_TEST(runs_a_script_with_its_arguments)
 
     order.spec.words = (const char *[]){"name", "a b", "c", NULL};
     order.spec.script = scripts[_i][0];
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_str_eq(printed(1), scripts[_i][1]);
 }
@@ -425,7 +425,7 @@ START_TEST(expands_the_name_of_the_output_file)
 
     order.spec.output = "%x-%j.%a";
     order.spec.is_output_pattern = true;
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(lines("night-4711.17"), 2);
     ck_assert_str_eq(printed(1), "");
@@ -438,7 +438,7 @@ START_TEST(enforces_declared_memory)
     struct mu_job_order order = order_make(1, "dd if=/dev/zero of=/dev/null bs=64M count=1; true");
 
     order.memory_mib = 10;
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     if (strstr(end.text, "memory was not enforced")) {
         ck_assert_int_eq(end.how, MU_JOB_EXITED);
@@ -449,7 +449,7 @@ START_TEST(enforces_declared_memory)
     /* The next task is not blamed, and its kept output does not count. */
     order = order_make(2, "head -c 15000000 /dev/zero");
     order.memory_mib = 10;
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(end.rc, 0);
@@ -468,7 +468,7 @@ START_TEST(does_not_charge_a_task_for_the_files_of_the_previous_one)
         snprintf(paths[i], sizeof(paths[i]), "/dev/shm/muster-job-run.%d.%d", (int)getpid(), i);
         order.spec.output = paths[i];
         order.memory_mib = 20;
-        mu_job_run_begin(runner, &order);
+        mu_job_run_start(runner, &order);
         wait_for_end();
         rcs[i] = end.how == MU_JOB_EXITED ? end.rc : -1;
     }
@@ -489,11 +489,11 @@ old_order_write(struct mu_job_order order)
     struct mu_archive archive = {.writer = &writer};
     FILE *file;
 
-    ck_assert_int_eq(mkdir(mu_job_directory_path(folder, order.number, "", path), 0700), 0);
+    ck_assert_int_eq(mkdir(mu_job_directory_path(directory, order.number, "", path), 0700), 0);
     mu_arena_init(&arena, 1 << 20);
     mu_writer_init(&writer, &arena);
     mu_job_order_visit(&archive, &order);
-    file = fopen(mu_job_directory_path(folder, order.number, "order", path), "w");
+    file = fopen(mu_job_directory_path(directory, order.number, "order", path), "w");
     ck_assert_uint_eq(fwrite(writer.data, writer.size, 1, file), 1);
     fclose(file);
     mu_arena_done(&arena);
@@ -509,16 +509,16 @@ START_TEST(serves_and_succeeds_a_daemon_of_the_previous_release)
 
     ck_assert_int_eq(mu_spawn_run(&(struct mu_spawn){.argv = argv}, MU_STAGE_WAIT_MS), 0);
     /* Leave only what 0.2 leaves. */
-    ck_assert_int_eq(unlink(mu_job_directory_record(folder, 1, path)), 0);
+    ck_assert_int_eq(unlink(mu_job_directory_record(directory, 1, path)), 0);
     ck_assert_int_ne(mu_spawn_run(&(struct mu_spawn){.argv = argv}, MU_STAGE_WAIT_MS), 0);
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(end.rc, 3);
     ck_assert_str_eq(printed(1), "old\n");
     /* Started, but without a result. */
-    ck_assert_int_eq(unlink(mu_job_directory_path(folder, 1, "result", path)), 0);
-    mu_job_run_begin(runner, &order);
+    ck_assert_int_eq(unlink(mu_job_directory_path(directory, 1, "result", path)), 0);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_SIGNALLED);
     ck_assert_int_eq(lines("began"), 1);
@@ -534,7 +534,7 @@ record_write(uint64_t number, uint32_t uid, uint64_t job, int32_t rc, bool is_ta
     ck_assert_int_eq(mu_job_record_claim(&record, record_of(number)), 0);
     close(record.fd);
     if (is_taken) {
-        mu_job_run_taken(runner, number);
+        mu_job_run_acknowledge(runner, number);
     }
 }
 
@@ -562,7 +562,7 @@ START_TEST(a_bulk_array_evicts_only_its_own_output)
     ck_assert_int_eq(utimensat(AT_FDCWD, record_of(51), long_ago, 0), 0);
     ck_assert_int_eq(stat(record_of(1), &status), 0);
     size = status.st_blocks * 512 > 4096 ? status.st_blocks * 512 : 4096;
-    ck_assert_int_eq(mu_job_tidy(folder, 10 * size), 0);
+    ck_assert_int_eq(mu_job_tidy(directory, 10 * size), 0);
     /* gcc 12 at -O2 miscompiles a comparison of is_kept() with a test for these ranges. */
     for (uint64_t number = 1; number <= 51; number++) {
         kept[number - 1] = is_kept(number) ? 'k' : '-';
@@ -576,26 +576,26 @@ START_TEST(refuses_what_cannot_be_run_as_it_was_meant)
     struct mu_job_order order = order_make(12, "true");
 
     order.spec.uid = getuid() + 1;
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_REFUSED);
     ck_assert_ptr_nonnull(strstr(end.text, "where the job was submitted"));
     order = order_make(13, "true");
     order.user = "nobody-has-this-name";
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_REFUSED);
     ck_assert_ptr_nonnull(strstr(end.text, "is not known on node1"));
     order = order_make(14, "true");
     order.spec.folder = "/does/not/exist";
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_REFUSED);
     ck_assert_ptr_nonnull(strstr(end.text, "/does/not/exist on node1"));
     order = order_make(15, "true");
     order.spec.words = (const char *[]){"does-not-exist", NULL};
     order.spec.words_count = 1;
-    mu_job_run_begin(runner, &order);
+    mu_job_run_start(runner, &order);
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(end.rc, 127);
@@ -638,7 +638,7 @@ START_TEST(output_can_be_followed_around_the_ring_buffer)
     char path[MU_JOB_DIRECTORY_PATH_SIZE];
     uint64_t offset = 0;
 
-    ck_assert_int_eq(mu_job_record_claim(&record, mu_job_directory_record(folder, 1, path)), 0);
+    ck_assert_int_eq(mu_job_record_claim(&record, mu_job_directory_record(directory, 1, path)), 0);
     while (offset < 26 << 20) {
         uint64_t from = offset;
         int64_t size;

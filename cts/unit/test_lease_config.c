@@ -191,8 +191,8 @@ START_TEST(an_invalid_value_from_release_0_2_stays_readable)
                                             "cib-bootstrap-options-self-fencing-outage")),
                "value", "soon");
     config = config_read();
-    ck_assert_ptr_nonnull(mu_lease_judge_change(&arena, config, NULL));
-    ck_assert_ptr_null(mu_lease_judge_change(&arena, config, config));
+    ck_assert_ptr_nonnull(mu_lease_validate_change(&arena, config, NULL));
+    ck_assert_ptr_null(mu_lease_validate_change(&arena, config, config));
 }
 END_TEST
 

@@ -7,7 +7,7 @@
 #include "load/history.h"
 #include "load/level.h"
 #include "load/meter.h"
-#include "load/pace.h"
+#include "load/interval.h"
 #include "load/report.h"
 #include "show/loads.h"
 #include "tools/common/metrics/metrics_load.h"
@@ -176,15 +176,15 @@ START_TEST(only_a_change_of_five_per_cent_is_news)
     struct mu_load load = mu_load_age(&sent, 5000);
 
     load.cpu_used_milli += 99;
-    ck_assert(!mu_load_is_news(&sent, &load));
+    ck_assert(!mu_load_has_changed(&sent, &load));
     load.cpu_used_milli += 1;
-    ck_assert(mu_load_is_news(&sent, &load));
+    ck_assert(mu_load_has_changed(&sent, &load));
     load = sent;
     load.cpu_short_ms = 0;
-    ck_assert(mu_load_is_news(&sent, &load));
+    ck_assert(mu_load_has_changed(&sent, &load));
     load = sent;
     load.resources_count = 1;
-    ck_assert(mu_load_is_news(&sent, &load));
+    ck_assert(mu_load_has_changed(&sent, &load));
 }
 END_TEST
 
@@ -311,13 +311,13 @@ END_TEST
 
 START_TEST(many_processes_are_read_less_often_unless_the_hold_time_is_short)
 {
-    struct mu_load_pace pace = {.hold_ms = 10 * MINUTE_MS, .processes_count = 300};
+    struct mu_load_interval pace = {.hold_ms = 10 * MINUTE_MS, .processes_count = 300};
 
-    ck_assert_int_eq(mu_load_pace_resources_ms(&pace), MINUTE_MS);
+    ck_assert_int_eq(mu_load_interval_resources_ms(&pace), MINUTE_MS);
     pace.processes_count = 4000;
-    ck_assert_int_eq(mu_load_pace_resources_ms(&pace), 2 * MINUTE_MS);
+    ck_assert_int_eq(mu_load_interval_resources_ms(&pace), 2 * MINUTE_MS);
     pace.hold_ms = 20000;
-    ck_assert_int_eq(mu_load_pace_resources_ms(&pace), 5000);
+    ck_assert_int_eq(mu_load_interval_resources_ms(&pace), 5000);
 }
 END_TEST
 
@@ -327,7 +327,7 @@ START_TEST(a_restless_load_is_reported_less_often_after_a_burst)
     unsigned count = 0;
 
     for (struct mu_instant now = {0}; now.ms < 9 * MINUTE_MS; now.ms += MU_LOAD_SAMPLE_MS) {
-        bool is_admitted = mu_load_pace_admit(&paid_until, now, 10 * MINUTE_MS, 3);
+        bool is_admitted = mu_load_interval_admit_report(&paid_until, now, 10 * MINUTE_MS, 3);
 
         ck_assert(is_admitted || now.ms >= 10000);
         count += is_admitted;

@@ -79,13 +79,13 @@ END_TEST
 START_TEST(a_journal_that_stands_still_holds_nobody_up)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    char folder[] = "/tmp/test_log.XXXXXX";
+    char directory[] = "/tmp/test_log.XXXXXX";
     struct stat status;
     char stream[64];
     int ear = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-    ck_assert_ptr_nonnull(mkdtemp(folder));
-    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s/socket", folder);
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s/socket", directory);
     ck_assert_int_eq(bind(ear, (struct sockaddr *)&address, sizeof(address)), 0);
     ck_assert_int_eq(fstat(STDERR_FILENO, &status), 0);
     (void)snprintf(stream, sizeof(stream), "%ju:%ju", (uintmax_t)status.st_dev,
@@ -99,7 +99,7 @@ START_TEST(a_journal_that_stands_still_holds_nobody_up)
     check_log(ear, "\nMESSAGE=a line of user's text 0\n");
     mu_log_done();
     (void)unlink(address.sun_path);
-    (void)rmdir(folder);
+    (void)rmdir(directory);
 }
 END_TEST
 

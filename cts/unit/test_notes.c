@@ -19,7 +19,7 @@ static struct mu_state_node_history node_history; /* Of node 1. */
 static struct mu_pending_op flights[2];
 static struct mu_state_fence fence;
 static struct mu_state_action action;
-static struct mu_sight sight;
+static struct mu_status_context sight;
 static struct mu_notes *history;
 
 static struct mu_state_member members[2] = {{.node_id = 1}, {.node_id = 2}};
@@ -49,7 +49,7 @@ setup(void)
     state.revisions.items = &revision;
     state.revisions.count = 1;
     revision.author = mu_revision_nobody();
-    sight = (struct mu_sight){.state = &state,
+    sight = (struct mu_status_context){.state = &state,
                                   .phase = MU_CORE_ACTIVE,
                                   .coordinator = 1,
                                   .is_quorate = true,
@@ -645,7 +645,7 @@ assert_message_is_hidden(const json_t *answer)
                                   &view.cib, NULL),
                      0);
     ck_assert_ptr_nonnull(strstr(text, "s3cret"));
-    cut = mu_acl_view_cut(&view, text, strlen(text), false);
+    cut = mu_acl_view_filter(&view, text, strlen(text), false);
     ck_assert_ptr_nonnull(cut);
     ck_assert_ptr_null(strstr(cut, "s3cret"));
     ck_assert_ptr_nonnull(strstr(cut, "by alice"));
@@ -669,10 +669,10 @@ START_TEST(an_error_does_not_confirm_the_guess_of_a_secret)
     ck_assert_int_eq(mu_doc_parse((struct mu_span){(const unsigned char *)cib, sizeof(cib) - 1},
                                   &view.cib, NULL),
                      0);
-    cut = mu_acl_view_cut(&view, error, strlen(error), false);
+    cut = mu_acl_view_filter(&view, error, strlen(error), false);
     ck_assert_str_eq(cut, error);
     free(cut);
-    cut = mu_acl_view_cut(&view, result, strlen(result), false);
+    cut = mu_acl_view_filter(&view, result, strlen(result), false);
     ck_assert_ptr_nonnull(strstr(cut, "login with [removed] failed"));
     free(cut);
     mu_acl_view_done(&view);

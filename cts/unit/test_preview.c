@@ -158,17 +158,17 @@ picture_drop(struct picture *picture)
     mu_arena_done(&picture->arenas[1]);
 }
 
-struct outlook {
+struct prediction {
     struct mu_span state;
     const char *plan;
 };
 
 /* What 'request' does to a picture of the cluster. */
-static struct outlook
+static struct prediction
 foretell(const struct mu_request *request, int64_t wall_ms, int error)
 {
     struct picture *picture = picture_take();
-    struct outlook outlook;
+    struct prediction prediction;
     const char *text;
 
     ck_assert_int_eq(
@@ -182,10 +182,10 @@ foretell(const struct mu_request *request, int64_t wall_ms, int error)
             1U + (strcmp(request->value, "grant") == 0 || strcmp(request->value, "activate") == 0);
         picture->state.is_plan_dropped = false;
     }
-    outlook = (struct outlook){bytes_of(&picture->state),
+    prediction = (struct prediction){bytes_of(&picture->state),
                                plan_of(&picture->state, picture->coordinator, wall_ms)};
     picture_drop(picture);
-    return outlook;
+    return prediction;
 }
 
 /* Returns the plan that follows. 'error' is what the request is refused with, or
@@ -195,25 +195,25 @@ play(struct mu_request request, int error)
 {
     int64_t wall_ms = mu_sim_node_wall_ms(sim, ASKED);
     struct mu_span before = bytes_of(state_now());
-    struct outlook outlook;
+    struct prediction prediction;
     struct mu_span now;
     bool is_changed;
 
     request.user = "sim"; /* As all clients there. */
-    outlook = foretell(&request, wall_ms, error);
+    prediction = foretell(&request, wall_ms, error);
     make_for_real(&request);
     now = bytes_of(state_now());
     ck_assert_str_eq(
-        outlook.plan,
+        prediction.plan,
         plan_of(state_now(), mu_core_get_coordinator(sim->nodes[ASKED].core),
                 wall_ms));
-    ck_assert_uint_eq(outlook.state.size, now.size);
-    ck_assert_mem_eq(outlook.state.data, now.data, now.size);
+    ck_assert_uint_eq(prediction.state.size, now.size);
+    ck_assert_mem_eq(prediction.state.data, now.data, now.size);
     is_changed = before.size != now.size ||
                  memcmp(before.data, now.data, now.size) != 0;
     ck_assert_int_eq(is_changed, error == 0);
     mu_sim_run_until(sim, sim->world.now_us + SETTLE_US);
-    return outlook.plan;
+    return prediction.plan;
 }
 
 START_TEST(failures_and_what_forgets_them)
@@ -300,7 +300,7 @@ static const char *
 foretell_configuration(struct mu_span wanted, int64_t wall_ms)
 {
     uint32_t coordinator = mu_core_get_coordinator(sim->nodes[ASKED].core);
-    const struct mu_sight sight = {
+    const struct mu_status_context context = {
         .state = state_now(),
         .snapshot = mu_state_make_snapshot(state_now(), coordinator, wall_ms, &arena),
         .phase = MU_CORE_ACTIVE,
@@ -308,7 +308,7 @@ foretell_configuration(struct mu_span wanted, int64_t wall_ms)
         .is_quorate = true,
         .wall_ms = wall_ms,
     };
-    json_t *answer = mu_show_cib(&sight, true, &arena);
+    json_t *answer = mu_show_cib(&context, true, &arena);
     const char *xml = json_string_value(json_object_get(answer, "xml"));
     const char *from = strstr(xml, "<configuration>");
     const char *to = strstr(xml, "</configuration>") + strlen("</configuration>");
@@ -446,7 +446,7 @@ START_TEST(jobs)
                                               .parts = 40,
                                               .at_once = 7}};
     struct mu_job_entry word = {
-        .type = MU_JOB_ENTRY_WORD, .user = "alice", .word = MU_JOB_HOLD, .id = 2};
+        .type = MU_JOB_ENTRY_CONTROL, .user = "alice", .word = MU_JOB_HOLD, .id = 2};
 
     ck_assert_uint_eq(play_job(submission, 0), 5); /* One on each: it has one processor. */
     submission.job.name = "j2";

@@ -92,7 +92,7 @@ static void
 record(int64_t after_ms, const char *name)
 {
     mu_recorder_observe(&recorder,
-                        &(struct mu_sight){.wall_ms = START_MS + after_ms, .cluster_name = name});
+                        &(struct mu_status_context){.wall_ms = START_MS + after_ms, .cluster_name = name});
     mu_recorder_flush(&recorder, START_MS + after_ms);
 }
 

@@ -41,7 +41,7 @@ static struct peer {
     bool holds_start;
     bool is_unresolved;
     bool is_silent;
-    bool is_deaf;
+    bool is_lease_expired;
     bool is_starved; /* Its kernel accepts connections, but its daemon does not run. */
     bool has_unread_input; /* The transport has it, but delivers no frame. */
     bool ignores_monitors;
@@ -193,7 +193,7 @@ link_perform(const struct mu_effect *effect)
                 .link = {.id = peer->id, .change = MU_LINK_CLOSED, .fault = MU_LINK_FAULT_QUIET}};
             peer->id = 0;
         } else if (peer->id == effect->link.id && effect->type == MU_EFFECT_LINK_SEND &&
-                   !peer->is_deaf && !peer->is_cut_off) {
+                   !peer->is_lease_expired && !peer->is_cut_off) {
             peer_receive(effect->link.bytes);
         }
     }
@@ -507,7 +507,7 @@ START_TEST(a_node_that_neglects_its_link_loses_it)
     pass(100000);
     ck_assert_uint_eq(peer->opens_count, 1);
     peer->is_silent = _i == 0;
-    peer->is_deaf = _i <= 1;
+    peer->is_lease_expired = _i <= 1;
     peer->ignores_monitors = _i == 2;
     failure_await(TEXTS[_i], WITHIN_MS[_i]);
 }
@@ -526,14 +526,14 @@ END_TEST
 START_TEST(a_backlog_of_the_member_is_no_silence_of_the_node)
 {
     configure(NULL, "100");
-    peer->is_silent = peer->is_deaf = peer->has_unread_input = true;
+    peer->is_silent = peer->is_lease_expired = peer->has_unread_input = true;
     pass(8000);
-    peer->is_silent = peer->is_deaf = peer->has_unread_input = false;
+    peer->is_silent = peer->is_lease_expired = peer->has_unread_input = false;
     pass(10000);
     ck_assert_uint_eq(peer->opens_count, 1);
 
     /* Input that never becomes a frame does not keep the link. */
-    peer->is_silent = peer->is_deaf = peer->has_unread_input = true;
+    peer->is_silent = peer->is_lease_expired = peer->has_unread_input = true;
     failure_await("no answer within", 13100);
 }
 END_TEST

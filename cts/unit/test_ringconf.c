@@ -56,7 +56,7 @@ fresh(void)
     struct mu_ringconf conf = {
         .cluster_name = "web", .nodes = &first, .nodes_count = 1};
 
-    ck_assert(mu_pace_choose("fast", 0, &conf.pace));
+    ck_assert(mu_token_profile_choose("fast", 0, &conf.pace));
     return mu_ringconf_write(&arena, &conf, false);
 }
 
@@ -264,7 +264,7 @@ START_TEST(a_device_is_written_and_read_again)
                                .device_host = "192.0.2.9"};
     const char *text;
 
-    ck_assert(mu_pace_choose("fast", 0, &conf.pace));
+    ck_assert(mu_token_profile_choose("fast", 0, &conf.pace));
     text = mu_ringconf_write(&arena, &conf, false);
     ck_assert_ptr_null(strstr(text, "two_node"));
     mu_ringconf_read(&arena, text, &conf);
@@ -305,17 +305,17 @@ END_TEST
 
 START_TEST(the_network_bounds_the_pace)
 {
-    struct mu_pace pace;
+    struct mu_token_profile pace;
     struct mu_ringconf conf;
 
-    ck_assert(!mu_pace_choose("brisk", 0, &pace));
-    ck_assert(mu_pace_choose("fast", 200, &pace));
-    ck_assert_uint_eq(mu_pace_lost_ms(&pace, 2), 660);
-    ck_assert_uint_eq(mu_pace_lost_ms(&pace, 3), 770);
-    ck_assert_uint_eq(mu_pace_device_lost_ms(&pace, 3), 12000);
-    ck_assert(mu_pace_choose("fast", 20000, &pace));
-    ck_assert_uint_eq(mu_pace_token_ms(&pace, 2), 1000);
-    mu_ringconf_read(&arena, mu_ringconf_set_pace(&arena, fresh(), &pace),
+    ck_assert(!mu_token_profile_choose("brisk", 0, &pace));
+    ck_assert(mu_token_profile_choose("fast", 200, &pace));
+    ck_assert_uint_eq(mu_token_profile_lost_ms(&pace, 2), 660);
+    ck_assert_uint_eq(mu_token_profile_lost_ms(&pace, 3), 770);
+    ck_assert_uint_eq(mu_token_profile_device_lost_ms(&pace, 3), 12000);
+    ck_assert(mu_token_profile_choose("fast", 20000, &pace));
+    ck_assert_uint_eq(mu_token_profile_token_ms(&pace, 2), 1000);
+    mu_ringconf_read(&arena, mu_ringconf_set_token_profile(&arena, fresh(), &pace),
                      &conf);
     ck_assert_uint_eq(conf.pace.token_ms, 1000);
     ck_assert_str_eq(conf.pace.name, "fast");

@@ -32,7 +32,7 @@ static struct mu_plan_placement before[8];
 static struct mu_plan_placement after[8];
 static struct mu_plan plan;
 static struct mu_snapshot snapshot;
-static struct mu_sight sight;
+static struct mu_status_context sight;
 
 static const char configuration[] =
     "<configuration><crm_config><cluster_property_set id='o'>"
@@ -104,7 +104,7 @@ setup(void)
                             .next_change_ms = INT64_MAX};
     snapshot = (struct mu_snapshot){
         .config = config, .status = &status, .is_quorate = true};
-    sight = (struct mu_sight){.state = &state,
+    sight = (struct mu_status_context){.state = &state,
                                   .snapshot = &snapshot,
                                   .plan = &plan,
                                   .phase = MU_CORE_ACTIVE,
@@ -426,7 +426,7 @@ START_TEST(a_node_that_hears_nothing_says_so)
     size_t count = json_array_size(json_object_get(answer, "problems"));
 
     json_decref(answer);
-    sight.is_deaf = true;
+    sight.is_lease_expired = true;
     answer = mu_show_status(&sight, &arena);
     ck_assert_uint_eq(json_array_size(json_object_get(answer, "problems")), count + 1);
     ck_assert_str_eq(json_string_value(json_object_get(
@@ -438,7 +438,7 @@ END_TEST
 
 START_TEST(copies_of_which_none_is_promoted_are_a_problem)
 {
-    struct mu_alert_stand stand;
+    struct mu_alert_health stand;
     json_t *answer;
 
     place("db", "db:0", 0, 0, NULL);
@@ -454,23 +454,23 @@ START_TEST(copies_of_which_none_is_promoted_are_a_problem)
         stand = mu_show_stand(&sight, &arena);
         ck_assert_uint_eq(stand.down_count, 0);
         /* A promotion that is planned may take for ever. */
-        ck_assert_uint_eq(stand.vacant_count, 1);
+        ck_assert_uint_eq(stand.no_primary_count, 1);
         ck_assert_str_eq(stand.vacant[0].resource, "db-clone");
         json_decref(answer);
         after[1].role = MU_ROLE_PROMOTED; /* That will be over soon. */
         sight.is_idle = false;
     }
     sight.is_quorate = false; /* The others may have promoted somebody. */
-    ck_assert_uint_eq(mu_show_stand(&sight, &arena).vacant_count, 0);
+    ck_assert_uint_eq(mu_show_stand(&sight, &arena).no_primary_count, 0);
     sight.is_quorate = true;
     before[1].role = MU_ROLE_PROMOTED;
-    ck_assert_uint_eq(mu_show_stand(&sight, &arena).vacant_count, 0);
+    ck_assert_uint_eq(mu_show_stand(&sight, &arena).no_primary_count, 0);
 }
 END_TEST
 
 START_TEST(what_is_down_and_unmanaged_is_unresolved)
 {
-    struct mu_alert_stand stand;
+    struct mu_alert_health stand;
 
     place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node may run it");
     place("db", "db:0", 0, 0, NULL);
@@ -479,7 +479,7 @@ START_TEST(what_is_down_and_unmanaged_is_unresolved)
     before[0].is_managed = after[0].is_managed = false;
     before[1].is_managed = after[1].is_managed = false;
     stand = mu_show_stand(&sight, &arena);
-    ck_assert_uint_eq(stand.down_count + stand.vacant_count, 0);
+    ck_assert_uint_eq(stand.down_count + stand.no_primary_count, 0);
     ck_assert_uint_eq(stand.unresolved_count, 2);
     ck_assert_str_eq(stand.unresolved[0], "web");
     ck_assert_str_eq(stand.unresolved[1], "db-clone");
@@ -488,7 +488,7 @@ END_TEST
 
 START_TEST(a_stopped_fence_device_is_a_hazard_and_no_outage)
 {
-    struct mu_alert_stand stand;
+    struct mu_alert_health stand;
     json_t *answer;
 
     place("web", NULL, 0, 0, NULL);

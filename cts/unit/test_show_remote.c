@@ -156,10 +156,10 @@ lose(unsigned first, unsigned last, enum mu_node_state to)
     }
 }
 
-static struct mu_sight
-look(void)
+static struct mu_status_context
+context_make(void)
 {
-    struct mu_sight sight = {.state = &state,
+    struct mu_status_context context = {.state = &state,
                              .phase = MU_CORE_ACTIVE,
                              .node_id = 1,
                              .coordinator = 1,
@@ -167,17 +167,17 @@ look(void)
                              .is_idle = true,
                              .wall_ms = (int64_t)NOW_S * 1000};
 
-    sight.snapshot = mu_state_make_snapshot(&state, 1, sight.wall_ms, arena);
-    sight.plan = mu_annotate_plan(arena, sight.snapshot, 0);
-    return sight;
+    context.snapshot = mu_state_make_snapshot(&state, 1, context.wall_ms, arena);
+    context.plan = mu_annotate_plan(arena, context.snapshot, 0);
+    return context;
 }
 
 static json_t *
 status_get(void)
 {
-    const struct mu_sight sight = look();
+    const struct mu_status_context context = context_make();
 
-    return mu_show_status(&sight, arena);
+    return mu_show_status(&context, arena);
 }
 
 static const char *
@@ -296,9 +296,9 @@ split(void)
 }
 
 static const char *
-problem_field(const struct mu_sight *sight, const char *what, const char *field)
+problem_field(const struct mu_status_context *context, const char *what, const char *field)
 {
-    json_t *status = mu_show_status(sight, arena);
+    json_t *status = mu_show_status(context, arena);
     const char *text =
         mu_field_text(mu_field_find(json_object_get(status, "problems"), "what", what), field);
 
@@ -308,36 +308,36 @@ problem_field(const struct mu_sight *sight, const char *what, const char *field)
 }
 
 static const char *
-why_held(const struct mu_sight *sight, const char *resource)
+why_held(const struct mu_status_context *context, const char *resource)
 {
-    const struct mu_why why = {.arena = arena, .snapshot = sight->snapshot, .plan = sight->plan};
+    const struct mu_why why = {.arena = arena, .snapshot = context->snapshot, .plan = context->plan};
     uint32_t i = 0;
 
-    while (strcmp(sight->plan->instances[i].id, resource) != 0) {
+    while (strcmp(context->plan->instances[i].id, resource) != 0) {
         i++;
-        ck_assert_uint_lt(i, sight->plan->instances_count);
+        ck_assert_uint_lt(i, context->plan->instances_count);
     }
     return mu_why_kept(&why, i);
 }
 
 START_TEST(a_lost_node_names_the_member_that_it_waits_for)
 {
-    struct mu_sight sight;
+    struct mu_status_context context;
 
     split();
     lose(1, 1, MU_NODE_STATE_LOST_GRACE);
-    sight = look();
-    assert_has(problem_field(&sight, "w1", "next"), "waiting for the fencing of n2");
-    assert_has(why_held(&sight, "svc1"), "w1 is not connected, and recovery waits until n2 is");
+    context = context_make();
+    assert_has(problem_field(&context, "w1", "next"), "waiting for the fencing of n2");
+    assert_has(why_held(&context, "svc1"), "w1 is not connected, and recovery waits until n2 is");
     configure("<nvpair id='o2' name='stonith-enabled' value='false'/>", "");
-    sight = look();
-    assert_has(problem_field(&sight, "w1", "next"), "until you confirm that n2 is off");
-    assert_has(problem_field(&sight, "w1", "clear"), "muster node clearstate n2");
+    context = context_make();
+    assert_has(problem_field(&context, "w1", "next"), "until you confirm that n2 is off");
+    assert_has(problem_field(&context, "w1", "clear"), "muster node clearstate n2");
     node_named("n2")->state = MU_NODE_STATE_DOWN;
-    sight = look();
-    assert_has(problem_field(&sight, "w1", "next"), "fencing is disabled; unless a member");
-    ck_assert_str_eq(problem_field(&sight, "w1", "clear"), "");
-    ck_assert_str_eq(why_held(&sight, "svc1"), "w1 is not connected");
+    context = context_make();
+    assert_has(problem_field(&context, "w1", "next"), "fencing is disabled; unless a member");
+    ck_assert_str_eq(problem_field(&context, "w1", "clear"), "");
+    ck_assert_str_eq(why_held(&context, "svc1"), "w1 is not connected");
 }
 END_TEST
 
@@ -355,25 +355,25 @@ END_TEST
 
 START_TEST(a_member_that_takes_a_connection_is_running)
 {
-    struct mu_sight sight;
+    struct mu_status_context context;
 
     split();
     record("n2", "power", "start", 0);
-    sight = look();
-    ck_assert_str_eq(problem_field(&sight, "power", "text"), "");
-    sight.takeover = (struct mu_core_takeover){
-        .remote_id = node_named("w1")->id, .view = state.view, .wall_ms = sight.wall_ms - 3000};
-    assert_has(problem_field(&sight, "n2", "text"),
+    context = context_make();
+    ck_assert_str_eq(problem_field(&context, "power", "text"), "");
+    context.takeover = (struct mu_core_takeover){
+        .remote_id = node_named("w1")->id, .view = state.view, .wall_ms = context.wall_ms - 3000};
+    assert_has(problem_field(&context, "n2", "text"),
                "n2 was running 3s ago, when it took over the connection of w1; do not use");
-    assert_has(problem_field(&sight, "n2", "clear"), "power it off first");
+    assert_has(problem_field(&context, "n2", "clear"), "power it off first");
     state.view++;
-    assert_has(problem_field(&sight, "n2", "text"), "the node was lost");
+    assert_has(problem_field(&context, "n2", "text"), "the node was lost");
 }
 END_TEST
 
 START_TEST(an_operation_in_flight_names_its_resource)
 {
-    const struct mu_sight sight = {.state = &state};
+    const struct mu_status_context context = {.state = &state};
     struct mu_pending_op *pending = mu_state_add_pending_op(&state, 1);
     json_t *plan;
 
@@ -382,7 +382,7 @@ START_TEST(an_operation_in_flight_names_its_resource)
     pending->op.name = "start";
     pending->op.resource = "w1";
     pending->instance = "";
-    plan = mu_show_plan(&sight, arena);
+    plan = mu_show_plan(&context, arena);
     ck_assert_ptr_nonnull(mu_field_find(json_object_get(plan, "flights"), "resource", "w1"));
     json_decref(plan);
 }
@@ -390,7 +390,7 @@ END_TEST
 
 START_TEST(a_service_is_unknown_until_the_remote_nodes_have_been_connected)
 {
-    struct mu_sight sight;
+    struct mu_status_context context;
     json_t *status;
     const char *text = NULL;
 
@@ -412,10 +412,10 @@ START_TEST(a_service_is_unknown_until_the_remote_nodes_have_been_connected)
         }
         json_decref(status);
     }
-    sight = look();
-    for (uint32_t i = 0; i < sight.snapshot->status->nodes_count; i++) {
-        if (strcmp(sight.snapshot->status->nodes[i].name, worker(WORKERS)) == 0) {
-            text = mu_why_node(&(struct mu_why){arena, sight.snapshot, sight.plan}, i);
+    context = context_make();
+    for (uint32_t i = 0; i < context.snapshot->status->nodes_count; i++) {
+        if (strcmp(context.snapshot->status->nodes[i].name, worker(WORKERS)) == 0) {
+            text = mu_why_node(&(struct mu_why){arena, context.snapshot, context.plan}, i);
         }
     }
     ck_assert_str_eq(text, "the node has not been connected since the cluster started");
@@ -526,16 +526,16 @@ END_TEST
 static unsigned
 alert(const char *id, uint32_t node_id, int64_t seconds)
 {
-    const struct mu_alert_moment moment = {
+    const struct mu_alert_context moment = {
         .node_id = node_id, .wall_ms = NOW_S, .zone = &zone, .now = {seconds * 1000}};
-    const struct mu_sight sight = look();
-    const struct mu_alert_stand stand = mu_show_stand(&sight, arena);
+    const struct mu_status_context context = context_make();
+    const struct mu_alert_health health = mu_show_stand(&context, arena);
     uint32_t before = book.runs_count;
     unsigned count = 0;
     bool is_changed;
 
-    ck_assert_uint_eq(mu_alert_queue_look(&book, &state, &moment, arena, &is_changed), 0);
-    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, &stand, &moment, arena), 0);
+    ck_assert_uint_eq(mu_alert_queue_add_events(&book, &state, &moment, arena, &is_changed), 0);
+    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, &health, &moment, arena), 0);
     for (uint32_t i = before; i < book.runs_count; i++) {
         count += strcmp(book.runs[i].alert, id) == 0;
     }
@@ -586,10 +586,10 @@ END_TEST
 START_TEST(each_of_many_fencings_is_one_event)
 {
     struct mu_notes *notes = mu_notes_new();
-    struct mu_sight sight = {.state = &state, .wall_ms = NOW_S};
+    struct mu_status_context context = {.state = &state, .wall_ms = NOW_S};
     json_t *events;
 
-    json_decref(mu_notes_update(notes, &sight));
+    json_decref(mu_notes_update(notes, &context));
     for (unsigned i = 1; i <= 2 * MU_STATE_FENCES_MAX; i++) {
         struct mu_state_fence *fence = mu_state_add_fence(&state, i);
 
@@ -597,10 +597,10 @@ START_TEST(each_of_many_fencings_is_one_event)
         fence->action = "off";
         fence->device = fence->reason = fence->cause = "";
     }
-    events = mu_notes_update(notes, &sight);
+    events = mu_notes_update(notes, &context);
     ck_assert_uint_eq(json_array_size(events), 2UL * MU_STATE_FENCES_MAX);
     json_decref(events);
-    events = mu_notes_update(notes, &sight);
+    events = mu_notes_update(notes, &context);
     ck_assert_uint_eq(json_array_size(events), 0);
     json_decref(events);
     mu_notes_free(notes);

@@ -16,8 +16,8 @@
 #include "replica/apply.h"
 #include "replica/body.h"
 #include "replica/feature.h"
-#include "replica/job_scene.h"
-#include "replica/job_trouble.h"
+#include "replica/job_context.h"
+#include "replica/job_health.h"
 #include "replica/state_dump.h"
 #include "show/balance.h"
 #include "show/show.h"
@@ -287,13 +287,13 @@ START_TEST(test_a_command_without_a_result_is_not_repeated)
 
     start("");
     state.nodes[0].state = MU_NODE_STATE_DOWN;
-    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 0);
+    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 0);
     advance(62);
     ck_assert_str_eq(summary(), "failed updating! pending pending 1");
     control(MU_UPDATE_RESUME);
     ck_assert_str_eq(summary(), "running updating pending pending 1");
     state.nodes[0].boot_id = "second";
-    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 1);
+    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 1);
     ck_assert_int_eq(commit(lost), 0);
     advance(0);
     ck_assert_str_eq(summary(), "failed updating! pending pending 1");
@@ -330,10 +330,10 @@ START_TEST(test_the_previous_release_gets_no_waiting_update_entry)
 
     ck_assert_int_eq(entry_read("", &entry), 0);
     mu_apply_jobs(&apply, &(struct mu_body_jobs){&entry, 1});
-    ck_assert(mu_job_scene_has_entry(&state, MU_JOB_ENTRY_UPDATE, 0));
+    ck_assert(mu_job_context_has_entry(&state, MU_JOB_ENTRY_UPDATE, 0));
     state.members[1].feature_level = MU_FEATURE_RULES_0_3 - 1;
     mu_apply_jobs_downgrade(&apply);
-    ck_assert(!mu_job_scene_has_entry(&state, MU_JOB_ENTRY_UPDATE, 0));
+    ck_assert(!mu_job_context_has_entry(&state, MU_JOB_ENTRY_UPDATE, 0));
 }
 END_TEST
 
@@ -402,7 +402,7 @@ START_TEST(test_a_command_can_be_cancelled_on_an_offline_node)
     ck_assert_ptr_nonnull(strstr(update->waiting, "muster job cancel 1"));
     ck_assert_int_eq(
         commit((struct mu_job_entry){
-            .type = MU_JOB_ENTRY_WORD, .word = MU_JOB_CANCEL, .id = 1, .user = "root"}),
+            .type = MU_JOB_ENTRY_CONTROL, .word = MU_JOB_CANCEL, .id = 1, .user = "root"}),
         0);
     advance(0);
     ck_assert_str_eq(summary(), "aborted updating! pending pending 1");
@@ -456,11 +456,11 @@ START_TEST(test_a_job_that_its_own_reboot_ends_raises_no_alarm)
     start(REBOOT);
     finish(0);
     state.nodes[0].boot_id = "second";
-    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 1);
+    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 1);
     ck_assert_int_eq(commit(lost), 0);
     ck_assert_uint_eq(state.jobs.jobs[1].counts.lost, 1);
-    ck_assert(!mu_job_trouble_has_failed(&state.jobs.jobs[1]));
-    ck_assert(!mu_job_trouble_is_recent(&state.jobs.jobs[1], state.wall_ms));
+    ck_assert(!mu_job_health_has_failed(&state.jobs.jobs[1]));
+    ck_assert(!mu_job_health_is_recent(&state.jobs.jobs[1], state.wall_ms));
 }
 END_TEST
 
@@ -713,7 +713,7 @@ START_TEST(test_a_fencing_without_a_reset_does_not_repeat_the_command)
     if (_i == 1) {
         control(MU_UPDATE_ABORT);
     }
-    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 0);
+    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 0);
     state.nodes[0].state = MU_NODE_STATE_ACTIVE;
     if (_i == 1) {
         start("");
@@ -735,10 +735,10 @@ START_TEST(test_an_abandoned_command_is_remembered_across_updates)
     state.nodes[0].was_fenced = true;
     control(MU_UPDATE_ABORT);
     start(", \"start_ms\": 2000");
-    ck_assert_uint_eq(mu_job_scene_review(&state, &scratch, &lost, 1), 0);
+    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 0);
     state.nodes[0].state = MU_NODE_STATE_ACTIVE;
     ck_assert_ptr_nonnull(
-        mu_job_scene_make(&state, &(struct mu_loads){0}, state.wall_ms, &scratch).nodes[0].obstacle);
+        mu_job_context_make(&state, &(struct mu_loads){0}, state.wall_ms, &scratch).nodes[0].obstacle);
     advance(1);
     ck_assert_str_eq(summary(), "running draining pending pending 1");
     finish(0);

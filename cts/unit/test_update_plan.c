@@ -514,7 +514,7 @@ start_fail(void)
            plan->actions[at].kind != MU_ACTION_RESOURCE) {
         ck_assert_uint_lt(++at, plan->actions_count);
     }
-    input.snapshot = mu_inject_plan_but(&arena, input.snapshot, plan, at);
+    input.snapshot = mu_inject_plan_with_failure(&arena, input.snapshot, plan, at);
     settle();
 }
 

@@ -28,31 +28,31 @@ teardown(void)
     json_decref(status);
 }
 
-static enum mu_web_ready_word
-judge(const char *node, const char *resource, const char *role)
+static enum mu_web_ready_result
+evaluate(const char *node, const char *resource, const char *role)
 {
-    return mu_web_ready_judge(
-        status, &(struct mu_web_ready_question){node, resource, role}, text);
+    return mu_web_ready_evaluate(
+        status, &(struct mu_web_ready_query){node, resource, role}, text);
 }
 
 /* Writers go where the promoted role is, and nowhere else. */
 START_TEST(role_decides)
 {
-    ck_assert_int_eq(judge("beta", "pgsql", "promoted"), MU_WEB_READY_YES);
-    ck_assert_int_eq(judge("beta", "pgsql-ha", "promoted"), MU_WEB_READY_YES);
-    ck_assert_int_eq(judge("beta", "pgsql", "unpromoted"), MU_WEB_READY_NO);
-    ck_assert_int_eq(judge("alpha", "pgsql", "promoted"), MU_WEB_READY_NO);
-    ck_assert_int_eq(judge("alpha", "cache", NULL), MU_WEB_READY_YES);
+    ck_assert_int_eq(evaluate("beta", "pgsql", "promoted"), MU_WEB_READY_YES);
+    ck_assert_int_eq(evaluate("beta", "pgsql-ha", "promoted"), MU_WEB_READY_YES);
+    ck_assert_int_eq(evaluate("beta", "pgsql", "unpromoted"), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("alpha", "pgsql", "promoted"), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("alpha", "cache", NULL), MU_WEB_READY_YES);
 }
 END_TEST
 
 START_TEST(hidden_node_names_the_remedy)
 {
-    ck_assert_int_eq(judge("omega", NULL, NULL), MU_WEB_READY_UNKNOWN);
+    ck_assert_int_eq(evaluate("omega", NULL, NULL), MU_WEB_READY_UNKNOWN);
     json_object_set_new(status, "nodes_hidden", json_true());
-    ck_assert_int_eq(judge("omega", NULL, NULL), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("omega", NULL, NULL), MU_WEB_READY_NO);
     ck_assert_ptr_nonnull(strstr(text, "give muster-web a role"));
-    ck_assert_int_eq(judge("beta", "web", NULL), MU_WEB_READY_YES);
+    ck_assert_int_eq(evaluate("beta", "web", NULL), MU_WEB_READY_YES);
 }
 END_TEST
 
@@ -61,30 +61,30 @@ START_TEST(group_is_whole)
 {
     json_t *resources = json_object_get(status, "resources");
 
-    ck_assert_int_eq(judge("beta", "web", NULL), MU_WEB_READY_YES);
-    ck_assert_int_eq(judge("alpha", "web", NULL), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("beta", "web", NULL), MU_WEB_READY_YES);
+    ck_assert_int_eq(evaluate("alpha", "web", NULL), MU_WEB_READY_NO);
     json_object_set_new(json_array_get(resources, 3), "nodes", json_array());
-    ck_assert_int_eq(judge("beta", "web", NULL), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("beta", "web", NULL), MU_WEB_READY_NO);
 }
 END_TEST
 
 /* Without quorum others may have begun to serve. */
 START_TEST(doubt_is_no)
 {
-    ck_assert_int_eq(judge("beta", NULL, NULL), MU_WEB_READY_YES);
-    ck_assert_int_eq(judge("gamma", NULL, NULL), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("beta", NULL, NULL), MU_WEB_READY_YES);
+    ck_assert_int_eq(evaluate("gamma", NULL, NULL), MU_WEB_READY_NO);
     json_object_set_new(json_object_get(status, "cluster"), "quorate", json_false());
-    ck_assert_int_eq(judge("beta", NULL, NULL), MU_WEB_READY_NO);
-    ck_assert_int_eq(judge("beta", "pgsql", "promoted"), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("beta", NULL, NULL), MU_WEB_READY_NO);
+    ck_assert_int_eq(evaluate("beta", "pgsql", "promoted"), MU_WEB_READY_NO);
 }
 END_TEST
 
 /* A typing mistake in a balancer must not look like a service that is down. */
 START_TEST(mistakes_are_told)
 {
-    ck_assert_int_eq(judge("delta", NULL, NULL), MU_WEB_READY_UNKNOWN);
-    ck_assert_int_eq(judge("beta", "pgsq", NULL), MU_WEB_READY_UNKNOWN);
-    ck_assert_int_eq(judge("beta", "pgsql", "primary"), MU_WEB_READY_WRONG);
+    ck_assert_int_eq(evaluate("delta", NULL, NULL), MU_WEB_READY_UNKNOWN);
+    ck_assert_int_eq(evaluate("beta", "pgsq", NULL), MU_WEB_READY_UNKNOWN);
+    ck_assert_int_eq(evaluate("beta", "pgsql", "primary"), MU_WEB_READY_WRONG);
 }
 END_TEST
 

@@ -174,7 +174,7 @@ answer_authorize(struct mu_api *api, const struct mu_api_call *call)
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else {
-        mu_api_access_tell(api, call->client, json_pack("{s:s}", "text", "permitted"));
+        mu_api_access_respond_unfiltered(api, call->client, json_pack("{s:s}", "text", "permitted"));
     }
 }
 
@@ -282,7 +282,7 @@ mu_api_request(struct mu_api *api, uint64_t client,
 
     mu_assert(credentials);
     mu_arena_reset(&api->scratch);
-    if (!mu_api_access_remember(api->access, client, credentials)) {
+    if (!mu_api_access_add_client(api->access, client, credentials)) {
         mu_api_access_refuse(api, client, -ENOMEM, "out of memory");
     } else if (!mu_api_worker_is_available(api)) {
         request_run(api, &task);
@@ -302,9 +302,9 @@ void
 mu_api_client_gone(struct mu_api *api, uint64_t client)
 {
     if (mu_api_worker_cancel(api, client)) {
-        mu_api_access_forget(api->access, client);
+        mu_api_access_remove_client(api->access, client);
     }
-    mu_api_job_client_gone(api, client);
+    mu_api_job_remove_client(api, client);
     for (uint32_t i = api->waiters_count; i > 0; i--) {
         if (api->waiters[i - 1].client == client) {
             waiter_remove(api, i - 1);
@@ -326,7 +326,7 @@ answer_job(struct mu_api *api, uint64_t client, const struct mu_effect_reply *re
         mu_api_access_refuse(api, client, reply->error,
                              reply->text ? reply->text : strerror(-reply->error));
     } else {
-        mu_api_access_tell(api, client,
+        mu_api_access_respond_unfiltered(api, client,
                            json_pack("{s:s?, s:I}", "text", reply->text, "job",
                                      (json_int_t)reply->job));
     }
@@ -355,7 +355,7 @@ mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply)
             /* The result of a commit names only its revision. */
             bool needs_filter = !reply->revision && reply->text && *reply->text;
 
-            (needs_filter ? mu_api_respond : mu_api_access_tell)(
+            (needs_filter ? mu_api_respond : mu_api_access_respond_unfiltered)(
                 api, waiter.client,
                 json_pack("{s:s?, s:s?}", "text", reply->text, "revision", reply->revision));
         }
@@ -365,7 +365,7 @@ mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply)
 
 /* Asks another node, once, what has happened while this one was away. */
 static void
-catch_up(struct mu_api *api, const struct mu_sight *sight)
+catch_up(struct mu_api *api, const struct mu_status_context *sight)
 {
     const struct mu_state *state = sight->state;
 
@@ -488,7 +488,7 @@ mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts)
             uint64_t client = api->waiters[i].client;
 
             waiter_remove(api, i);
-            mu_api_access_tell(api, client, json_incref(note));
+            mu_api_access_respond_unfiltered(api, client, json_incref(note));
             break;
         }
     }
@@ -552,7 +552,7 @@ mu_api_changed(struct mu_api *api)
     /* The plan costs more than all else here, and most steps change nothing
      * that a journal notes: look without it, and let the next question make
      * one. */
-    const struct mu_sight *sight = mu_api_sight_glance(api);
+    const struct mu_status_context *sight = mu_api_sight_glance(api);
     const struct mu_core *core = api->host.core(api->host.context);
     json_t *notes = mu_notes_update(api->history, sight);
     json_t *failovers = mu_notes_take_ended(api->history);
@@ -575,7 +575,7 @@ mu_api_changed(struct mu_api *api)
             uint64_t client = api->waiters[i - 1].client;
 
             waiter_remove(api, i - 1);
-            mu_api_access_tell(api, client, json_pack("{s:b}", "idle", 1));
+            mu_api_access_respond_unfiltered(api, client, json_pack("{s:b}", "idle", 1));
         }
     }
 }

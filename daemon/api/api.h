@@ -97,13 +97,13 @@ struct mu_api_host {
     struct mu_readings (*readings)(void *context);
 
     /* Whether this node hears nothing of its cluster. */
-    bool (*is_deaf)(void *context);
+    bool (*is_lease_expired)(void *context);
     /* What Corosync tells monitoring; see daemon/corosync/ring_facts.h. A new reference, or
      * null. May be left out. */
     struct json_t *(*ring_facts)(void *context);
 
     /* Gets what the status is made of, whenever that might have changed. May be left out. */
-    void (*observe)(void *context, const struct mu_sight *sight);
+    void (*observe)(void *context, const struct mu_status_context *sight);
 
     /* Returns the response to 'query' on the heap, or null. May be left out. */
     char *(*replay)(void *context, const struct mu_recorded_query *query);
@@ -175,6 +175,6 @@ void mu_api_count_jobs(struct mu_api *api, const struct mu_job_finish *first);
 
 /* Finds out how things stand. What is returned is the api's until the next call of any
  * function here. */
-struct mu_alert_stand mu_api_stand(struct mu_api *api);
+struct mu_alert_health mu_api_stand(struct mu_api *api);
 
 #endif /* MU_DAEMON_API_API_H */

@@ -49,7 +49,7 @@ mu_api_access_free(struct mu_api_access *access)
 }
 
 void
-mu_api_access_forget(struct mu_api_access *access, uint64_t client)
+mu_api_access_remove_client(struct mu_api_access *access, uint64_t client)
 {
     for (uint32_t i = access->clients_count; i > 0; i--) {
         if (access->clients[i - 1].id == client) {
@@ -72,7 +72,7 @@ mu_api_access_find(const struct mu_api_access *access, uint64_t client)
 }
 
 bool
-mu_api_access_remember(struct mu_api_access *access, uint64_t client,
+mu_api_access_add_client(struct mu_api_access *access, uint64_t client,
                        const struct mu_api_credentials *credentials)
 {
     struct client added = {.id = client, .credentials = *credentials};
@@ -172,7 +172,7 @@ mu_api_access_refuse(struct mu_api *api, uint64_t client, int error,
 }
 
 void
-mu_api_access_tell(struct mu_api *api, uint64_t client, json_t *result)
+mu_api_access_respond_unfiltered(struct mu_api *api, uint64_t client, json_t *result)
 {
     send_open(api, client, mu_response_result(result));
 }
@@ -189,8 +189,8 @@ output_filter(struct mu_api *api, struct mu_api_task task, enum output output)
     struct mu_acl_view *view = who ? mu_api_access_client(api, who).view : NULL;
     char *clean = NULL;
 
-    if (view && !mu_acl_view_is_clear(view, task.text, task.text_size)) {
-        clean = mu_acl_view_cut(view, task.text, task.text_size, output == OUTPUT_EVENT);
+    if (view && !mu_acl_view_is_all_visible(view, task.text, task.text_size)) {
+        clean = mu_acl_view_filter(view, task.text, task.text_size, output == OUTPUT_EVENT);
         if (!clean && output == OUTPUT_EVENT) {
             return;
         }
@@ -232,7 +232,7 @@ needs_worker(struct mu_api *api, const struct mu_api_task *task)
     }
     view = mu_api_access_client(api, who).view;
     return view && task->text_size > MU_REQUEST_COST_TEXT_SIZE_MAX &&
-           !mu_acl_view_is_clear(view, task->text, task->text_size);
+           !mu_acl_view_is_all_visible(view, task->text, task->text_size);
 }
 
 static void

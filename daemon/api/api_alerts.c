@@ -7,7 +7,7 @@
 #include "daemon/api/api_private.h"
 
 int
-mu_api_alerts_begin(struct mu_api *api, uint64_t client, const char *id,
+mu_api_alerts_start_test(struct mu_api *api, uint64_t client, const char *id,
                     struct mu_errbuf *err)
 {
     struct mu_api_alert_test *test = &api->alert_test;

@@ -32,14 +32,14 @@ answer_hello(struct mu_api *api, const struct mu_api_call *call)
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else {
-        mu_api_access_tell(api, call->client, result);
+        mu_api_access_respond_unfiltered(api, call->client, result);
     }
 }
 
 static void
 answer_version(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_access_tell(api, call->client,
+    mu_api_access_respond_unfiltered(api, call->client,
                        json_pack("{s:s, s:s}", "program", "musterd", "version", PACKAGE_VERSION));
 }
 
@@ -54,7 +54,7 @@ answer_permissions(struct mu_api *api, const struct mu_api_call *call)
                              "cluster state yet; try again later");
         return;
     }
-    mu_api_access_tell(api, call->client, mu_permissions_list(&client, &api->scratch));
+    mu_api_access_respond_unfiltered(api, call->client, mu_permissions_list(&client, &api->scratch));
 }
 
 /* The cached status names this node as the local one. Returns a text on the heap, or null. */
@@ -96,15 +96,15 @@ answer_status(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_nodes(struct mu_api *api, const struct mu_api_call *call)
 {
-    struct mu_sight sight = *mu_api_sight_facts(api);
+    struct mu_status_context context = *mu_api_sight_facts(api);
     const char *remote = call->credentials->remote_node;
 
     if (remote[0]) {
-        const struct mu_state_node *node = mu_state_find_node_by_name(sight.state, remote);
+        const struct mu_state_node *node = mu_state_find_node_by_name(context.state, remote);
 
-        sight.node_id = node ? node->id : 0;
+        context.node_id = node ? node->id : 0;
     }
-    mu_api_respond(api, call->client, mu_show_nodes(&sight, &api->scratch));
+    mu_api_respond(api, call->client, mu_show_nodes(&context, &api->scratch));
 }
 
 static void
@@ -175,16 +175,16 @@ static void
 counts_send(struct mu_api *api, const struct mu_api_task *task)
 {
     json_t *counts = mu_counts_build(&api->counts);
-    const struct mu_resilience_answer *outlook =
+    const struct mu_resilience_answer *resilience =
         api->host.outlook ? api->host.outlook(api->host.context) : NULL;
     json_t *ring = api->host.ring_facts ? api->host.ring_facts(api->host.context) : NULL;
 
-    if (outlook) {
+    if (resilience) {
         (void)json_object_set_new(
             counts, "outlook",
-            json_pack("{s:I, s:I, s:I}", "nodes", (json_int_t)outlook->nodes,
-                      "lost_nodes", (json_int_t)outlook->lost_nodes, "lost_pairs",
-                      (json_int_t)outlook->lost_pairs));
+            json_pack("{s:I, s:I, s:I}", "nodes", (json_int_t)resilience->nodes,
+                      "lost_nodes", (json_int_t)resilience->lost_nodes, "lost_pairs",
+                      (json_int_t)resilience->lost_pairs));
     }
     if (ring) {
         (void)json_object_set_new(counts, "corosync", ring);
@@ -205,7 +205,7 @@ idle_await(struct mu_api *api, const struct mu_api_task *task)
     const struct mu_core *core = api->host.core(api->host.context);
 
     if (core && mu_core_is_at_rest(core)) {
-        mu_api_access_tell(api, task->client, json_pack("{s:b}", "idle", 1));
+        mu_api_access_respond_unfiltered(api, task->client, json_pack("{s:b}", "idle", 1));
     } else if (!mu_api_wait(api, task->client, 0)) {
         mu_api_respond_error(api, task->client, -EAGAIN,
                              "too many clients are waiting for "
@@ -225,7 +225,7 @@ static void
 events_subscribe(struct mu_api *api, const struct mu_api_task *task)
 {
     if (mu_api_subscribe(api, task->client)) {
-        mu_api_access_tell(api, task->client, json_pack("{s:b}", "subscribed", 1));
+        mu_api_access_respond_unfiltered(api, task->client, json_pack("{s:b}", "subscribed", 1));
     } else {
         mu_api_respond_error(api, task->client, -EAGAIN,
                              "too many clients are subscribed to events; try "
@@ -263,10 +263,10 @@ answer_revision(struct mu_api *api, const struct mu_api_call *call)
 /* The configuration alone needs no plan, and is another one each time it is asked for:
  * by those who change it. */
 static void
-configuration_tell(struct mu_api *api, uint64_t client, const struct mu_sight *sight)
+configuration_send(struct mu_api *api, uint64_t client, const struct mu_status_context *context)
 {
     struct mu_span xml = {0};
-    json_t *rest = mu_show_cib_apart(sight, false, &api->scratch, &xml);
+    json_t *rest = mu_show_cib_apart(context, false, &api->scratch, &xml);
     size_t size;
     char *text = mu_response_with_xml(xml, rest, &size);
 
@@ -285,13 +285,13 @@ static void
 cib_filter(struct mu_api *api, const struct mu_api_call *call, struct mu_acl_view *view,
            bool with_status)
 {
-    const struct mu_sight *sight = with_status ? mu_api_sight_look(api) : &api->sight;
+    const struct mu_status_context *context = with_status ? mu_api_sight_look(api) : &api->sight;
     struct mu_span xml = {0};
-    json_t *rest = mu_show_cib_apart(sight, with_status, &api->scratch, &xml);
+    json_t *rest = mu_show_cib_apart(context, with_status, &api->scratch, &xml);
     size_t size;
     char *text;
 
-    xml = mu_acl_view_cut_cib(view, &api->scratch, xml, rest);
+    xml = mu_acl_view_filter_cib(view, &api->scratch, xml, rest);
     text = mu_response_with_xml(xml, rest, &size);
     if (!text) {
         mu_api_respond(api, call->client, NULL);
@@ -310,16 +310,16 @@ answer_cib(struct mu_api *api, const struct mu_api_call *call)
 {
     bool with_status = !json_is_false(json_object_get(call->request, "status"));
     struct mu_acl_view *view = mu_api_access_client(api, call->credentials).view;
-    const struct mu_sight *sight = mu_api_sight_facts(api);
+    const struct mu_status_context *context = mu_api_sight_facts(api);
 
-    if (!sight->state || (!sight->state->config && sight->phase != MU_CORE_ACTIVE)) {
+    if (!context->state || (!context->state->config && context->phase != MU_CORE_ACTIVE)) {
         mu_api_respond_not_ready(api, call->client);
     } else if (view && view->cib) {
         cib_filter(api, call, view, with_status);
     } else if (with_status) {
         mu_api_respond_text(api, call->client, mu_api_cache_cib);
     } else {
-        configuration_tell(api, call->client, sight);
+        configuration_send(api, call->client, context);
     }
 }
 
@@ -343,7 +343,7 @@ static void
 answer_state(struct mu_api *api, const struct mu_api_call *call)
 {
     const struct mu_core *core = api->host.core(api->host.context);
-    struct mu_span picture;
+    struct mu_span state_dump;
 
     if (!core || mu_core_get_phase(core) != MU_CORE_ACTIVE) {
         mu_api_respond_error(
@@ -352,11 +352,11 @@ answer_state(struct mu_api *api, const struct mu_api_call *call)
             "again later");
         return;
     }
-    picture = mu_state_dump_encode(mu_core_get_state(core),
+    state_dump = mu_state_dump_encode(mu_core_get_state(core),
                                    mu_core_get_coordinator(core), PACKAGE_VERSION,
                                    &api->scratch);
-    mu_api_access_respond(api, call->client, (const char *)picture.data,
-                      picture.size);
+    mu_api_access_respond(api, call->client, (const char *)state_dump.data,
+                      state_dump.size);
 }
 
 /* Programs run on this node alone: nothing of it concerns the others. */
@@ -364,7 +364,7 @@ static void
 alert_test_start(struct mu_api *api, const struct mu_api_task *task)
 {
     struct mu_errbuf err = {.text = ""};
-    int rc = mu_api_alerts_begin(api, task->client, task->text, &err);
+    int rc = mu_api_alerts_start_test(api, task->client, task->text, &err);
 
     if (rc < 0) {
         mu_api_respond_error(api, task->client, rc, err.text);
@@ -403,15 +403,15 @@ static const struct {
     {"revisions", answer_revisions},
     {"writers", answer_writers},
     {"revision", answer_revision},
-    {"recorded", mu_api_recorded_ask},
+    {"recorded", mu_api_recorded_handle_request},
     {"state", answer_state},
     {"alert-test", answer_alert_test},
     {"update", mu_api_job_show_update},
     {"procedure-control", mu_api_job_control_procedure},
     {"update-control", mu_api_job_control_update},
     {"jobs", mu_api_job_list},
-    {"job-submit", mu_api_job_ask},
-    {"job-word", mu_api_job_ask},
+    {"job-submit", mu_api_job_handle_request},
+    {"job-word", mu_api_job_handle_request},
     {"job-wait", mu_api_job_wait},
     {"job-output", mu_api_job_output},
 };

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "daemon/api/api_private.h"
-#include "replica/job_trouble.h"
+#include "replica/job_health.h"
 
 enum { SECONDS_LENGTH = 10 }; /* Digits of the seconds since 1970. */
 
@@ -20,7 +20,7 @@ static const char status_head[] = "{\"result\":{\"now\":\"";
 static const char cib_head[] = "execution-date=\\\"";
 
 static bool
-has_verdict(const struct mu_sight *sight)
+has_verdict(const struct mu_status_context *sight)
 {
     return sight->outlook && sight->outlook->is_current;
 }
@@ -29,12 +29,12 @@ has_verdict(const struct mu_sight *sight)
 static bool
 is_good(const struct mu_api *api, const struct mu_api_cache *cache)
 {
-    const struct mu_sight *sight = &api->sight;
+    const struct mu_status_context *sight = &api->sight;
 
     return cache->text && !sight->trouble && sight->state &&
            cache->position == sight->state->position && sight->wall_ms >= cache->planned_ms &&
            cache->is_quorate == sight->is_quorate &&
-           sight->wall_ms < cache->expiry_ms && cache->is_deaf == sight->is_deaf &&
+           sight->wall_ms < cache->expiry_ms && cache->is_lease_expired == sight->is_lease_expired &&
            cache->has_verdict == has_verdict(sight) &&
            cache->readings_version == sight->readings.version &&
            cache->changes_count == api->changes_count &&
@@ -50,7 +50,7 @@ static const char *
 reuse(struct mu_api *api, enum mu_api_cache_slot slot)
 {
     struct mu_api_cache *cache = &api->caches[slot];
-    const struct mu_sight *sight = mu_api_sight_facts(api);
+    const struct mu_status_context *sight = mu_api_sight_facts(api);
     char now[MU_TIME_SIZE];
 
     if (!is_good(api, cache)) {
@@ -119,7 +119,7 @@ store(struct mu_api *api, enum mu_api_cache_slot slot, struct mu_api_cache cache
 static struct mu_api_cache
 cache_make(struct mu_api *api, bool is_cib, char *text)
 {
-    const struct mu_sight *sight = &api->sight;
+    const struct mu_status_context *sight = &api->sight;
     struct mu_api_cache cache = {.text = text,
                                  .is_cib = is_cib,
                                  .changes_count = api->changes_count,
@@ -127,14 +127,14 @@ cache_make(struct mu_api *api, bool is_cib, char *text)
                                  .phase = sight->phase,
                                  .coordinator = sight->coordinator,
                                  .is_idle = sight->is_idle,
-                                 .is_deaf = sight->is_deaf,
+                                 .is_lease_expired = sight->is_lease_expired,
                                  .has_verdict = has_verdict(sight),
                                  .readings_version = sight->readings.version};
 
     if (api->has_plan && !sight->trouble) {
         cache.position = sight->state->position;
         cache.planned_ms = sight->snapshot->now_ms;
-        cache.expiry_ms = mu_job_trouble_list_schedules(sight->state, sight->wall_ms, &api->scratch)
+        cache.expiry_ms = mu_job_health_list_schedules(sight->state, sight->wall_ms, &api->scratch)
                               .next_change_ms;
         if (sight->plan->next_change_ms < cache.expiry_ms) {
             cache.expiry_ms = sight->plan->next_change_ms;
@@ -147,7 +147,7 @@ const char *
 mu_api_cache_status(struct mu_api *api, size_t *ret_size)
 {
     if (!reuse(api, MU_API_CACHE_STATUS)) {
-        const struct mu_sight *sight = mu_api_sight_look(api);
+        const struct mu_status_context *sight = mu_api_sight_look(api);
         json_t *answer;
 
         mu_api_override_look(api);

@@ -15,7 +15,7 @@
 #include "daemon/api/api_job_find.h"
 #include "job/job.h"
 #include "node/core.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 #include "show/update.h"
 #include "sys/clock.h"
 #include "sys/zone.h"
@@ -101,7 +101,7 @@ names_unknown_job(struct mu_api *api, const struct mu_api_call *call,
         return false;
     }
     return MU_ANY(item, entry->job.after, entry->job.after_count, is_unknown(api, call, *item)) ||
-           (entry->type == MU_JOB_ENTRY_WORD && is_unknown(api, call, entry->id));
+           (entry->type == MU_JOB_ENTRY_CONTROL && is_unknown(api, call, entry->id));
 }
 
 static bool
@@ -183,7 +183,7 @@ remote_submit(struct mu_api *api, const struct mu_api_call *call)
 
 /* A submission, or a word about a job. */
 void
-mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
+mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_errbuf err = {.text = ""};
     struct mu_job_entry entry;
@@ -207,7 +207,7 @@ mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call)
     }
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
-    } else if (entry.type == MU_JOB_ENTRY_WORD && was_dropped(api, (json_int_t)entry.id)) {
+    } else if (entry.type == MU_JOB_ENTRY_CONTROL && was_dropped(api, (json_int_t)entry.id)) {
         refuse_dropped(api, call, entry.id);
     } else if (names_unknown_job(api, call, &entry)) {
         mu_api_job_refuse_unknown(api, call);
@@ -223,7 +223,7 @@ mu_api_job_show_update(struct mu_api *api, const struct mu_api_call *call)
 
     /* Until this node is active, its record might be missing or old. */
     if (core && mu_core_get_phase(core) == MU_CORE_ACTIVE) {
-        const char *unstored = mu_job_scene_why_unstored(mu_api_state(api), &api->scratch);
+        const char *unstored = mu_job_context_why_unstored(mu_api_state(api), &api->scratch);
         struct mu_update update = mu_api_state(api)->jobs.update;
         json_t *answer;
 
@@ -291,7 +291,7 @@ answer_wait(struct mu_api *api, const struct mu_api_call *call)
         return true;
     }
     if (found.outcome) {
-        mu_api_access_tell(api, call->client, json_pack("{s:s}", "outcome", found.outcome));
+        mu_api_access_respond_unfiltered(api, call->client, json_pack("{s:s}", "outcome", found.outcome));
     }
     return found.outcome != NULL;
 }
@@ -359,7 +359,7 @@ mu_api_job_changed(struct mu_api *api)
 }
 
 void
-mu_api_job_client_gone(struct mu_api *api, uint64_t client)
+mu_api_job_remove_client(struct mu_api *api, uint64_t client)
 {
     for (size_t i = 0; i < MU_API_JOB_WAITERS_COUNT; i++) {
         if (api->job_waiters[i].client == client) {

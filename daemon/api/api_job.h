@@ -11,7 +11,7 @@
 #include "daemon/api/api_private.h"
 
 /* Answer the requests of these names; see muster-api(7). */
-void mu_api_job_ask(struct mu_api *api, const struct mu_api_call *call);
+void mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call);
 void mu_api_job_output(struct mu_api *api, const struct mu_api_call *call);
 void mu_api_job_list(struct mu_api *api, const struct mu_api_call *call);
 
@@ -24,7 +24,7 @@ void mu_api_job_changed(struct mu_api *api);
 /* Refuses the requests for output whose node has left before it replied. */
 void mu_api_job_output_changed(struct mu_api *api);
 
-void mu_api_job_client_gone(struct mu_api *api, uint64_t client);
+void mu_api_job_remove_client(struct mu_api *api, uint64_t client);
 
 /* Answer the requests "procedure-control", "update" and "update-control". */
 mu_api_handler mu_api_job_control_procedure;

@@ -87,14 +87,14 @@ jobs_respond(struct mu_api *api, const struct mu_api_call *call, json_t *result)
 {
     /* A client that sees only its own jobs sees nothing that could be hidden. */
     if (call->credentials->is_job_only) {
-        mu_api_access_tell(api, call->client, result);
+        mu_api_access_respond_unfiltered(api, call->client, result);
     } else {
         mu_api_respond(api, call->client, result);
     }
 }
 
 static void
-one_respond(struct mu_api *api, const struct mu_api_call *call)
+job_respond(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_api_job found = {
         .query = {.id = (uint64_t)mu_field_number(call->request, "id"), .last = UINT32_MAX},
@@ -144,7 +144,7 @@ mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
     json_t *answer;
 
     if (mu_field_number(call->request, "id") != 0) {
-        one_respond(api, call);
+        job_respond(api, call);
     } else if (!state) {
         mu_api_respond_not_ready(api, call->client);
     } else if (has_number(call, "archive")) {

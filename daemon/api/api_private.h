@@ -4,7 +4,7 @@
 
 /* Api private: what the files of the api share.
  *
- * Answers are built from a 'struct mu_sight', which is made once for a position
+ * Answers are built from a 'struct mu_status_context', which is made once for a position
  * of the state and kept until the state or the time makes another plan.
  *
  * Any handler might run in a worker, and so changes the daemon only through
@@ -23,7 +23,7 @@
 #include "show/load_series.h"
 #include "show/notes.h"
 #include "show/show.h"
-#include "show/sight.h"
+#include "show/status_context.h"
 
 /* Something that a client waits for. */
 struct mu_api_waiter {
@@ -76,7 +76,7 @@ struct mu_api_cache {
     enum mu_core_phase phase;
     uint32_t coordinator;
     bool is_idle;
-    bool is_deaf;
+    bool is_lease_expired;
     bool has_verdict;
     uint64_t readings_version;
     int64_t expiry_ms; /* Wall clock: the plan changes or a schedule becomes overdue then. */
@@ -103,7 +103,7 @@ struct mu_api {
     struct mu_arena arena;     /* Of the plan and its snapshot. */
     struct mu_arena scratch;   /* Of one answer. */
     struct mu_arena loads_arena; /* Of the loads in the sight. */
-    struct mu_sight sight; /* As of the newest look. */
+    struct mu_status_context sight; /* As of the newest look. */
     uint64_t seen_position;    /* For which the plan was made. */
     uint64_t seen_compactions; /* The plan borrows from the state. */
     const struct mu_state *seen_state;
@@ -138,16 +138,16 @@ struct mu_api {
 
 /* Looks at the core: makes the plan for what is known now, unless it is the
  * one that is there. */
-const struct mu_sight *mu_api_sight_look(struct mu_api *api);
+const struct mu_status_context *mu_api_sight_look(struct mu_api *api);
 
 /* What the core knows now. It has a plan only if one was made for the present state. */
-const struct mu_sight *mu_api_sight_facts(struct mu_api *api);
+const struct mu_status_context *mu_api_sight_facts(struct mu_api *api);
 
 /* Brings the verdict up to date for the next request, if the cluster is idle. */
 void mu_api_sight_refresh(struct mu_api *api);
 
 /* The same without a plan, which is dropped: the next look makes one. */
-const struct mu_sight *mu_api_sight_glance(struct mu_api *api);
+const struct mu_status_context *mu_api_sight_glance(struct mu_api *api);
 
 /* Finds out who set the overrides of the newest configuration, once for each;
  * the sight has it then. To be called after mu_api_sight_look(). */
@@ -174,10 +174,10 @@ bool mu_api_cache_respond(struct mu_api *api, const struct mu_api_call *call,
 /* The credentials of the clients. Every text to a client passes through api_access.c. */
 struct mu_api_access *mu_api_access_new(void);
 void mu_api_access_free(struct mu_api_access *access);
-void mu_api_access_forget(struct mu_api_access *access, uint64_t client);
+void mu_api_access_remove_client(struct mu_api_access *access, uint64_t client);
 
 /* Keeps the credentials for later responses and events. Returns false without memory. */
-bool mu_api_access_remember(struct mu_api_access *access, uint64_t client,
+bool mu_api_access_add_client(struct mu_api_access *access, uint64_t client,
                             const struct mu_api_credentials *credentials);
 
 /* Returns the credentials of 'client', or null if it has sent no request. */
@@ -213,16 +213,16 @@ void mu_api_access_respond_status(struct mu_api *api, uint64_t client, const cha
 /* Begins a test of the alert 'id' (null: of all) for 'client'; the answer comes when
  * all of it is done. Negative errno when there is nothing to test, with a
  * sentence. */
-MU_NODISCARD int mu_api_alerts_begin(struct mu_api *api, uint64_t client,
+MU_NODISCARD int mu_api_alerts_start_test(struct mu_api *api, uint64_t client,
                                      const char *id, struct mu_errbuf *err);
 
 /* Answers a client with what tells nothing of the cluster; takes the reference. */
-void mu_api_access_tell(struct mu_api *api, uint64_t client, json_t *result);
+void mu_api_access_respond_unfiltered(struct mu_api *api, uint64_t client, json_t *result);
 
 typedef void mu_api_handler(struct mu_api *api, const struct mu_api_call *call);
 
 /* Handles the request "recorded". */
-mu_api_handler mu_api_recorded_ask;
+mu_api_handler mu_api_recorded_handle_request;
 
 /* Passes the newest sight to the recording. */
 void mu_api_recorded_observe(struct mu_api *api);

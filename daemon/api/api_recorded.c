@@ -27,7 +27,7 @@ mu_api_recorded_poll(void *context)
 }
 
 void
-mu_api_recorded_ask(struct mu_api *api, const struct mu_api_call *call)
+mu_api_recorded_handle_request(struct mu_api *api, const struct mu_api_call *call)
 {
     const struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
     struct mu_recorded_query query;

@@ -28,19 +28,19 @@ is_plan_of_state(const struct mu_api *api)
            state->config == api->sight.snapshot->config;
 }
 
-const struct mu_sight *
+const struct mu_status_context *
 mu_api_sight_facts(struct mu_api *api)
 {
     const struct mu_api_host *host = &api->host;
     const struct mu_core *core = host->core(host->context);
-    struct mu_sight *sight = &api->sight;
+    struct mu_status_context *sight = &api->sight;
 
     sight->state = core ? mu_core_get_state(core) : NULL;
     sight->phase = core ? mu_core_get_phase(core) : MU_CORE_BOOTING;
     sight->node_id = core ? mu_core_get_node_id(core) : 0;
     sight->coordinator = core ? mu_core_get_coordinator(core) : 0;
     sight->is_quorate = core && mu_core_is_quorate(core);
-    sight->is_deaf = host->is_deaf && host->is_deaf(host->context);
+    sight->is_lease_expired = host->is_lease_expired && host->is_lease_expired(host->context);
     sight->is_idle = core && mu_core_is_idle(core);
     sight->outdated_id = core ? mu_core_find_outdated(core) : 0;
     sight->unsupported = core ? mu_core_list_unsupported(core, &api->scratch) : NULL;
@@ -81,7 +81,7 @@ mu_api_sight_refresh(struct mu_api *api)
     }
 }
 
-const struct mu_sight *
+const struct mu_status_context *
 mu_api_sight_glance(struct mu_api *api)
 {
     (void)mu_api_sight_facts(api);
@@ -97,11 +97,11 @@ plan_count(struct mu_api *api, const struct mu_api_task *task)
     mu_counts_add_plan(&api->counts, *(const int64_t *)task->data);
 }
 
-const struct mu_sight *
+const struct mu_status_context *
 mu_api_sight_look(struct mu_api *api)
 {
     const struct mu_core *core = api->host.core(api->host.context);
-    struct mu_sight *sight = &api->sight;
+    struct mu_status_context *sight = &api->sight;
 
     (void)mu_api_sight_facts(api);
     if (api->has_plan && sight->is_quorate == api->seen_quorate &&
@@ -211,12 +211,12 @@ mu_api_override_look(struct mu_api *api)
     api->sight.origins = &api->origins;
 }
 
-struct mu_alert_stand
+struct mu_alert_health
 mu_api_stand(struct mu_api *api)
 {
     const struct mu_core *core = api->host.core(api->host.context);
-    const struct mu_sight *sight = mu_api_sight_look(api);
-    struct mu_alert_stand stand;
+    const struct mu_status_context *sight = mu_api_sight_look(api);
+    struct mu_alert_health stand;
 
     mu_arena_reset(&api->scratch);
     stand = mu_show_stand(sight, &api->scratch);

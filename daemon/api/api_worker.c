@@ -65,7 +65,7 @@ struct mu_api_workers {
 
 /* Leaves space for a NUL. */
 static size_t
-padded(size_t size)
+padded_size(size_t size)
 {
     return (size / sizeof(max_align_t) + 1) * sizeof(max_align_t);
 }
@@ -76,7 +76,7 @@ part_write(int fd, const void *data, size_t size)
     static const unsigned char zeros[sizeof(max_align_t)];
 
     if (mu_atomic_file_write_all(fd, (struct mu_span){data, size}) < 0 ||
-        mu_atomic_file_write_all(fd, (struct mu_span){zeros, padded(size) - size}) < 0) {
+        mu_atomic_file_write_all(fd, (struct mu_span){zeros, padded_size(size) - size}) < 0) {
         _exit(EXIT_FAILURE);
     }
 }
@@ -109,11 +109,11 @@ results_apply(struct mu_api *api, int fd)
         struct mu_api_task task;
 
         memcpy(&task, at, sizeof(task));
-        at += padded(sizeof(task));
+        at += padded_size(sizeof(task));
         task.data = at;
-        at += padded(task.data_size);
+        at += padded_size(task.data_size);
         task.text = task.text ? at : NULL;
-        at += padded(task.text_size);
+        at += padded_size(task.text_size);
         task.function(api, &task);
     }
     api->workers->results = NULL;

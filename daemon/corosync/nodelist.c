@@ -95,18 +95,18 @@ conf_write(struct mu_arena *arena, const char *text, struct mu_errbuf *err)
 
 /* A network that is slower to the new node makes the token slower. */
 static char *
-pace_fit(struct mu_arena *arena, char *text, int64_t round_trip_us)
+token_profile_adjust(struct mu_arena *arena, char *text, int64_t round_trip_us)
 {
     struct mu_ringconf conf;
-    struct mu_pace pace;
+    struct mu_token_profile profile;
 
     mu_ringconf_read(arena, text, &conf);
     if (round_trip_us <= 0 || round_trip_us > INT32_MAX || !conf.pace.name ||
-        !mu_pace_choose(conf.pace.name, (uint32_t)round_trip_us, &pace) ||
-        pace.token_ms <= conf.pace.token_ms) {
+        !mu_token_profile_choose(conf.pace.name, (uint32_t)round_trip_us, &profile) ||
+        profile.token_ms <= conf.pace.token_ms) {
         return text;
     }
-    return mu_ringconf_set_pace(arena, text, &pace);
+    return mu_ringconf_set_token_profile(arena, text, &profile);
 }
 
 static int
@@ -127,7 +127,7 @@ node_add(struct mu_arena *arena, const json_t *add, char **text,
     }
     error = mu_ringconf_add(arena, *text, &node, text, err);
     if (!error) {
-        *text = pace_fit(arena, *text, mu_field_number(add, "round_trip_us"));
+        *text = token_profile_adjust(arena, *text, mu_field_number(add, "round_trip_us"));
     }
     return error;
 }
@@ -146,7 +146,7 @@ stop(const json_t *change, const char *name, struct mu_errbuf *err)
 }
 
 static int
-edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
+conf_edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
 {
     const json_t *add = json_object_get(change, "add");
     const char *gone = mu_field_text(change, "remove");
@@ -210,7 +210,7 @@ mu_nodelist_change(const char *json, const char *name)
     } else if (json_object_get(change, "stop")) {
         error = stop(change, name, &err);
     } else {
-        error = edit(&arena, change, &err);
+        error = conf_edit(&arena, change, &err);
     }
     answer = json_pack("{s:b, s:b, s:s*}", "nodelist", !error, "retires", 1,
                        "problem", error ? err.text : NULL);

@@ -12,7 +12,7 @@
 
 #include "base/attr.h"
 
-/* What corosync.conf says was chosen, see model/pace.h; on the heap, or null. */
+/* What corosync.conf says was chosen, see model/token_profile.h; on the heap, or null. */
 char *mu_nodelist_failover(void);
 
 /* Applies 'json', the argument of the query NODELIST, on the node 'name'. Returns the

@@ -191,7 +191,7 @@ facts_build(votequorum_handle_t handle, const struct members *members, uint32_t 
 }
 
 static json_t *
-facts_ask(uint32_t node_id)
+facts_query(uint32_t node_id)
 {
     votequorum_callbacks_t callbacks = {.votequorum_nodelist_notify_fn = on_members};
     struct members *members = calloc(1, sizeof(*members));
@@ -233,7 +233,7 @@ linked_count(const struct mu_ring_map *nodes, uint32_t node_id)
 }
 
 static json_t *
-reach_ask(uint32_t node_id)
+linked_nodes_query(uint32_t node_id)
 {
     struct mu_ring_map nodes = {0};
     cmap_handle_t map;
@@ -253,7 +253,7 @@ reach_ask(uint32_t node_id)
 /* ---- Whoever may have to wait ------------------------------------------------------- */
 
 static void
-ask_run(struct mu_worker_item *work)
+query_run(struct mu_worker_item *work)
 {
     struct mu_ring_facts *facts = (struct mu_ring_facts *)work;
 
@@ -262,7 +262,7 @@ ask_run(struct mu_worker_item *work)
 
 /* Begins to ask, unless the last question is still open. */
 static void
-ask_begin(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
+query_start(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
 {
     if (mu_worker_wait(facts->worker, 0)) {
         json_decref(facts->answer); /* It came too late for the last one who asked. */
@@ -279,7 +279,7 @@ mu_ring_facts_new(void)
     struct mu_ring_facts *facts = calloc(1, sizeof(*facts));
 
     mu_assert(facts);
-    facts->work.run = ask_run;
+    facts->work.run = query_run;
     facts->worker =
         mu_worker_new(&(struct mu_worker_config){.is_on_demand = true, .has_large_stack = true});
     mu_assert(facts->worker);
@@ -300,7 +300,7 @@ answer_await(struct mu_ring_facts *facts, question_function *question, uint32_t 
 {
     json_t *answer = NULL;
 
-    ask_begin(facts, question, node_id);
+    query_start(facts, question, node_id);
     if (mu_worker_wait(facts->worker, ANSWER_MS_MAX) && facts->question == question) {
         answer = facts->answer;
         facts->answer = NULL;
@@ -311,13 +311,13 @@ answer_await(struct mu_ring_facts *facts, question_function *question, uint32_t 
 json_t *
 mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id)
 {
-    return answer_await(facts, facts_ask, node_id);
+    return answer_await(facts, facts_query, node_id);
 }
 
 uint32_t
 mu_ring_facts_count_linked(struct mu_ring_facts *facts, uint32_t node_id)
 {
-    json_t *reach = answer_await(facts, reach_ask, node_id);
+    json_t *reach = answer_await(facts, linked_nodes_query, node_id);
     uint32_t count = (uint32_t)json_integer_value(reach);
 
     json_decref(reach);

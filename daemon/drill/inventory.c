@@ -150,7 +150,7 @@ mu_inventory_run(struct mu_inventory *inventory, struct mu_spawn spawn, char **r
 
 /* Examines what the active node has found. */
 static void
-wanted_add(struct mu_inventory *inventory)
+requested_subjects_add(struct mu_inventory *inventory)
 {
     const char *key;
     json_t *wanted;
@@ -223,7 +223,7 @@ main(int argc, char **argv)
     if (mu_field_is_true(inventory.task, "active")) {
         mu_inventory_add_processes(&inventory);
     }
-    wanted_add(&inventory);
+    requested_subjects_add(&inventory);
     reply = json_pack("{s:o}", "inventory", inventory.subjects);
     error = json_dumpf(reply, stdout, JSON_COMPACT);
     json_decref(reply);

@@ -35,7 +35,7 @@ static const char per_host[] =
 static const char opaque[] = "*@(.pem|.crt|.key|/systemd/*|/init.d/*)";
 
 static bool
-is_like(const char *path, const char *pattern)
+matches_pattern(const char *path, const char *pattern)
 {
     return fnmatch(pattern, path, FNM_EXTMATCH) == 0;
 }
@@ -178,15 +178,15 @@ mu_inventory_add_file(struct mu_inventory *inventory, const char *path, enum mu_
         if (is_configuration) {
             pending_add(inventory, subject);
         }
-    } else if (S_ISREG(status.st_mode) && is_configuration && !is_like(path, per_host) &&
-               !is_like(mu_drill_text(subject, "real"), "/@(proc|sys)/*")) {
+    } else if (S_ISREG(status.st_mode) && is_configuration && !matches_pattern(path, per_host) &&
+               !matches_pattern(mu_drill_text(subject, "real"), "/@(proc|sys)/*")) {
         text = mu_inventory_read(inventory, path, &size);
         if (!text || strlen(text) != size) {
             bytes_hash(subject, path, &status);
             return subject;
         }
         lines_hash(inventory, subject, text);
-        if (!is_like(path, opaque)) {
+        if (!matches_pattern(path, opaque)) {
             pending_add(inventory, subject);
         }
     } else if (S_ISREG(status.st_mode)) {
@@ -221,9 +221,9 @@ interpreter_examine(struct mu_inventory *inventory, json_t *subject, char *line)
 {
     char *rest = NULL;
     const char *name = strtok_r(line, " \t", &rest);
-    bool is_searched = name && is_like(name, "*/env");
+    bool is_searched = name && matches_pattern(name, "*/env");
 
-    while (is_searched && name && is_like(name, "@(*/env|-*|*=*)")) {
+    while (is_searched && name && matches_pattern(name, "@(*/env|-*|*=*)")) {
         name = strtok_r(NULL, " \t", &rest);
     }
     if (name && access(program_locate(inventory, name), X_OK) < 0) {
@@ -257,7 +257,7 @@ loader_examine(struct mu_inventory *inventory, json_t *subject, const char *path
                           "an unprivileged user cannot run ldd on it");
     }
     for (const char *line; (line = line_next(&text));) {
-        if (strstr(line, "=> not found") || is_like(line, "*: version * not found*")) {
+        if (strstr(line, "=> not found") || matches_pattern(line, "*: version * not found*")) {
             mu_drill_set_text(subject, "fault", "a shared library is not installed");
             mu_drill_set_text(subject, "detail", line);
             mu_field_set(subject, "tolerable", json_true());
@@ -308,9 +308,9 @@ matches_add(struct mu_inventory *inventory, const char *pattern)
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *path = found.gl_pathv[i];
 
-        if (is_like(path, "*.pid")) {
+        if (matches_pattern(path, "*.pid")) {
             pid_file_read(inventory, path);
-        } else if (!is_like(path, transient) && is_like(path, configuration)) {
+        } else if (!matches_pattern(path, transient) && matches_pattern(path, configuration)) {
             mu_field_set(mu_inventory_add_file(inventory, path, MU_DRILL_NEED_NAMED, true),
                          "matched", json_true());
         }
@@ -328,42 +328,42 @@ mu_inventory_add_path(struct mu_inventory *inventory, const char *path, enum mu_
     if (mu_inventory_skip_automount(inventory, "file", path)) {
         return;
     }
-    if (is_like(path, "*.pid")) {
+    if (matches_pattern(path, "*.pid")) {
         pid_file_read(inventory, path);
     }
     /* Other files, such as DRBD's, also name the devices of other nodes. */
-    if (is_like(path, "/dev/!(shm*|null|log|std*|fd/*|pts/*)") &&
-        (!inventory->origin || is_like(inventory->origin, "*.xml"))) {
+    if (matches_pattern(path, "/dev/!(shm*|null|log|std*|fd/*|pts/*)") &&
+        (!inventory->origin || matches_pattern(inventory->origin, "*.xml"))) {
         mu_inventory_add_device(inventory, path, need);
     }
-    if (is_like(path, transient)) {
+    if (matches_pattern(path, transient)) {
         mu_inventory_note_runtime(inventory, path);
-        if (inventory->origin && !is_wanted && is_like(path, "?(/var)/run/+([!./])") &&
+        if (inventory->origin && !is_wanted && matches_pattern(path, "?(/var)/run/+([!./])") &&
             stat(path, &status) < 0) {
             mu_inventory_skip(inventory, "file", path, "not found, but the start might create it");
         }
         return;
     }
-    if (is_like(path, written)) {
+    if (matches_pattern(path, written)) {
         const char *parent = dirname(mu_arena_strdup(inventory->arena, path));
 
         mu_field_set(mu_inventory_add_file(inventory, parent, need, false), "logs",
-                     json_boolean(is_like(path, "*log")));
+                     json_boolean(matches_pattern(path, "*log")));
     } else if (strchr(path, '*')) {
         matches_add(inventory, path);
-    } else if (is_like(path, "*@(bin|/libexec)/?*")) {
+    } else if (matches_pattern(path, "*@(bin|/libexec)/?*")) {
         mu_inventory_add_program(inventory, path, need);
     } else if (stat(path, &status) == 0) {
         (void)mu_inventory_add_file(inventory, path, need,
                                     S_ISDIR(status.st_mode)
                                         ? !inventory->origin && strchr(path + 1, '/')
-                                        : is_like(path, configuration));
+                                        : matches_pattern(path, configuration));
     } else if (!inventory->origin || is_wanted) {
         /* Any other text with a slash is no path, and must not leave the node. A service might
          * create a data file itself. */
         (void)mu_inventory_add_file(inventory, path,
-                                    is_like(path, configuration) ||
-                                            is_like(path, "*.@(so|jar|py|sh|img|qcow2|iso)")
+                                    matches_pattern(path, configuration) ||
+                                            matches_pattern(path, "*.@(so|jar|py|sh|img|qcow2|iso)")
                                         ? need
                                         : MU_DRILL_NEED_POSSIBLE,
                                     false);
@@ -414,16 +414,16 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
         if (is_include && inventory->base) {
             word = mu_text_make(inventory->arena, "%s%s%s%s", *word == '/' ? "" : inventory->base,
                                 *word == '/' ? "" : "/", word,
-                                is_like(keyword, "*dir") ? "/*.c*nf" : "");
+                                matches_pattern(keyword, "*dir") ? "/*.c*nf" : "");
         }
         if (*word == '/' && !mu_text_equal(keyword, "location")) {
             list_add(inventory, word,
-                     is_like(keyword, "*@(Optional|if_exists)") ? MU_DRILL_NEED_POSSIBLE : need);
+                     matches_pattern(keyword, "*@(Optional|if_exists)") ? MU_DRILL_NEED_POSSIBLE : need);
         }
         if (mu_names_is_among(keyword, "root DocumentRoot")) {
             document_root_examine(inventory, word);
         }
-        if (strncmp(keyword, "lc_", strlen("lc_")) == 0 && is_like(word, "??_??.*")) {
+        if (strncmp(keyword, "lc_", strlen("lc_")) == 0 && matches_pattern(word, "??_??.*")) {
             mu_inventory_add_locale(inventory, word, need);
         }
         mu_inventory_find_host(inventory, word);

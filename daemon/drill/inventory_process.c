@@ -94,7 +94,7 @@ paths_list(struct mu_inventory *inventory, json_t *sockets)
 
 /* An IPv6 wildcard also binds IPv4 by default. */
 static bool
-covers(const char *wide, const char *narrow)
+socket_covers(const char *wide, const char *narrow)
 {
     return strncmp(wide, narrow, 4) == 0 &&
            mu_text_equal_or_null(strrchr(wide, ':'), strrchr(narrow, ':')) &&
@@ -121,7 +121,7 @@ mu_inventory_add_port(struct mu_inventory *inventory, const char *name)
         if (is_ipv6_only && !strchr(json_string_value(bound), '[')) {
             continue;
         }
-        if (covers(json_string_value(bound), name) || covers(name, json_string_value(bound))) {
+        if (socket_covers(json_string_value(bound), name) || socket_covers(name, json_string_value(bound))) {
             mu_field_set(subject, "exists", json_true());
         }
     }

@@ -70,7 +70,7 @@ command_add(struct mu_inventory *inventory, char *value, bool is_main)
 
 /* Returns whether systemd creates 'path' for the unit. */
 static bool
-is_created(const char *properties, const char *path)
+is_created_by_systemd(const char *properties, const char *path)
 {
     return strncmp(path, "/run/", strlen("/run/")) == 0 ||
            (strstr(properties, "\nStateDirectory=") &&
@@ -146,12 +146,12 @@ property_add(struct mu_inventory *inventory, const char *properties, const char 
         command_add(inventory, value, mu_text_equal(name, "ExecStart"));
     } else if (mu_names_is_among(name, "FragmentPath DropInPaths")) {
         for (const char *path; (path = strsep(&value, " "));) {
-            if (!is_created(properties, path)) {
+            if (!is_created_by_systemd(properties, path)) {
                 (void)mu_inventory_add_file(inventory, path, MU_DRILL_NEED_POSSIBLE, true);
                 conditions_add(inventory, path);
             }
         }
-    } else if (mu_text_equal(name, "EnvironmentFiles") && !is_created(properties, value)) {
+    } else if (mu_text_equal(name, "EnvironmentFiles") && !is_created_by_systemd(properties, value)) {
         enum mu_drill_need need =
             strstr(value, "(ignore_errors=no)") ? MU_DRILL_NEED_REQUIRED : MU_DRILL_NEED_POSSIBLE;
         char *end = strrchr(value, ' ');
@@ -165,7 +165,7 @@ property_add(struct mu_inventory *inventory, const char *properties, const char 
         mu_inventory_add_paths(inventory, value, MU_DRILL_NEED_NAMED);
         inventory->origin = NULL;
     } else if (mu_text_equal(name, "WorkingDirectory") && *value == '/' &&
-               !is_created(properties, value)) {
+               !is_created_by_systemd(properties, value)) {
         (void)mu_inventory_add_file(inventory, value, MU_DRILL_NEED_REQUIRED, false);
     } else if (mu_names_is_among(name, "User Group") && !inventory->has_dynamic_user) {
         mu_inventory_add_account(inventory, *name == 'U' ? "user" : "group", value,

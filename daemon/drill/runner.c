@@ -141,7 +141,7 @@ static char *
 task_handle(struct mu_drill_runner *runner, json_t *task)
 {
     const struct mu_agent_host *host = &runner->exec->host;
-    struct slot *vacant = NULL;
+    struct slot *free_slot = NULL;
     int error;
 
     for (struct slot *slot = runner->slots; slot < runner->slots + SLOTS_COUNT; slot++) {
@@ -149,21 +149,21 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
             return slot_poll(slot);
         }
         if (!slot->id[0] && slot->process.state == MU_EXEC_PROCESS_IDLE) {
-            vacant = slot;
+            free_slot = slot;
         }
     }
     if (!*mu_drill_text(task, "id") || !*mu_drill_text(task, "type")) {
         return error_reply("test not found", "the daemon has restarted or the resource is removed");
     }
-    if (!vacant) {
+    if (!free_slot) {
         return error_reply("too many tests at once", "other drills are running, or hang");
     }
     mu_field_set(task, "host",
                  json_pack("{s:s, s:s, s:s, s:s, s:I}", "ocf", host->ocf_root, "lsb",
                            host->lsb_folder, "helpers", host->helpers_folder, "secrets",
                            host->secrets_folder, "id", (json_int_t)host->node_id));
-    error = slot_start(vacant, task);
-    return error ? error_reply("cannot run muster-inventory", strerror(-error)) : slot_poll(vacant);
+    error = slot_start(free_slot, task);
+    return error ? error_reply("cannot run muster-inventory", strerror(-error)) : slot_poll(free_slot);
 }
 
 char *

@@ -152,7 +152,7 @@ mu_drills_receive(struct mu_drills *drills, const char *text)
 
     if (state && mu_field_number(document, "format") == FORMAT) {
         new_failures_log(drills, rows);
-        mu_drill_results_enter(drills->table, rows);
+        mu_drill_results_record(drills->table, rows);
         summary_update(drills, state, mu_drill_results_merge(drills->table, table) || rows);
         if (json_equal(table, drills->table)) {
             mu_loop_timer_disarm(&drills->announcement);

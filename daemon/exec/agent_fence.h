@@ -10,7 +10,7 @@
  * answered a monitor since the daemon began. */
 
 #include "sys/agent.h"
-#include "model/ability.h"
+#include "model/fence_caps.h"
 
 /* What an operation of a stonith resource comes down to. */
 enum mu_agent_fence_kind {

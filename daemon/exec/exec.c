@@ -11,7 +11,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
-#include "daemon/exec/agent_places.h"
+#include "daemon/exec/agent_paths.h"
 #include "daemon/exec/exec_private.h"
 #include "daemon/exec/exec_tree.h"
 #include "sys/clock.h"
@@ -106,11 +106,11 @@ folders_make(struct mu_exec *exec, struct mu_errbuf *err)
     /* Agents say themselves what is wrong when they need it and it is not
      * there. */
     (void)mkdir(exec->config.rsctmp_folder, 01755);
-    if (!mu_agent_places_work(exec->config.work_folder)) {
+    if (!mu_agent_paths_create_workdir(exec->config.work_folder)) {
         rc = config_set(&exec->config.work_folder, "/");
     }
     if (rc == 0 && strcmp(exec->config.host.log_file, "none") != 0 &&
-        !mu_agent_places_log(exec->config.host.log_file)) {
+        !mu_agent_paths_create_log(exec->config.host.log_file)) {
         rc = config_set(&exec->config.host.log_file, "none");
     }
     return rc;
@@ -722,8 +722,8 @@ mu_exec_free(struct mu_exec *exec)
         (void)close(linger->pidfd);
         free(linger);
     }
-    mu_exec_fence_forget(exec, NULL);
-    mu_exec_ocf_forget(exec);
+    mu_exec_fence_clear_cache(exec, NULL);
+    mu_exec_ocf_clear_cache(exec);
     for (uint32_t i = 0; i < exec->devices_count; i++) {
         free(exec->devices[i]);
     }
@@ -781,7 +781,7 @@ mu_exec_op_report(struct mu_exec_op *op)
     if (output) {
         result.output = (struct mu_span){output->data, output->size};
     }
-    mu_exec_ocf_tell(op, &result);
+    mu_exec_ocf_add_reload_params(op, &result);
     queue_detach(op);
     if (op->answer) {
         op->answer(op->answer_user, &result);

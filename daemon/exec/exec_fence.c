@@ -25,7 +25,7 @@ struct mu_exec_agent {
     struct mu_exec_agent *next;
     char *type;
     struct mu_digest stamp; /* Of its program: another one may say more. */
-    struct mu_ability ability;
+    struct mu_fence_caps caps;
 };
 
 /* What a device answered to "list". */
@@ -66,8 +66,8 @@ agent_find(struct mu_exec *exec, const char *type, struct mu_digest stamp)
 }
 
 static const struct mu_exec_agent *
-agent_keep(struct mu_exec *exec, const char *type, struct mu_digest stamp,
-           const struct mu_ability *ability)
+agent_cache_put(struct mu_exec *exec, const char *type, struct mu_digest stamp,
+           const struct mu_fence_caps *caps)
 {
     struct mu_exec_agent *agent = exec->agents;
 
@@ -83,12 +83,12 @@ agent_keep(struct mu_exec *exec, const char *type, struct mu_digest stamp,
         exec->agents = agent;
     }
     agent->stamp = stamp;
-    agent->ability = *ability;
+    agent->caps = *caps;
     return agent;
 }
 
 static void
-list_forget(struct mu_exec *exec, const char *resource)
+host_list_discard(struct mu_exec *exec, const char *resource)
 {
     struct mu_exec_list **at = &exec->lists;
 
@@ -107,12 +107,12 @@ list_forget(struct mu_exec *exec, const char *resource)
 }
 
 static void
-list_keep(struct mu_exec_op *op, struct mu_span answer)
+host_list_cache(struct mu_exec_op *op, struct mu_span answer)
 {
     struct mu_exec_list *list = calloc(1, sizeof(*list));
 
     mu_assert(list);
-    list_forget(op->exec, op->request.op.resource);
+    host_list_discard(op->exec, op->request.op.resource);
     list->resource = strdup(op->request.op.resource);
     list->data = malloc(answer.size + 1);
     mu_assert(list->resource && list->data);
@@ -126,9 +126,9 @@ list_keep(struct mu_exec_op *op, struct mu_span answer)
 }
 
 void
-mu_exec_fence_forget(struct mu_exec *exec, const char *resource)
+mu_exec_fence_clear_cache(struct mu_exec *exec, const char *resource)
 {
-    list_forget(exec, resource);
+    host_list_discard(exec, resource);
     while (!resource && exec->agents) {
         struct mu_exec_agent *agent = exec->agents;
 
@@ -141,7 +141,7 @@ mu_exec_fence_forget(struct mu_exec *exec, const char *resource)
 /* What the device is to know the node by: what the configuration calls it
  * there, else its name. */
 static const char *
-wanted_of(const struct mu_exec_op *op)
+target_port_name(const struct mu_exec_op *op)
 {
     const char *port = op->request.target_port;
 
@@ -150,15 +150,15 @@ wanted_of(const struct mu_exec_op *op)
 
 /* Answers from the list that was asked for last, if that was just now. */
 static bool
-list_recall(struct mu_exec_op *op)
+host_list_from_cache(struct mu_exec_op *op)
 {
     for (const struct mu_exec_list *list = op->exec->lists; list;
          list = list->next) {
         if (strcmp(list->resource, op->request.op.resource) == 0 &&
             !mu_instant_is_due(mu_instant_after(list->asked, LIST_AGE_MS_MAX),
                                mu_clock_now())) {
-            return mu_ability_find_plug(
-                       (struct mu_span){list->data, list->size}, wanted_of(op),
+            return mu_fence_caps_find_plug(
+                       (struct mu_span){list->data, list->size}, target_port_name(op),
                        op->plug, sizeof(op->plug)) == 0;
         }
     }
@@ -199,24 +199,24 @@ call_prepare(struct mu_exec_op *op)
 /* Some agents let in whoever runs them: elsewhere they would let in another
  * node, and say that all is well. */
 static bool
-is_misplaced(const struct mu_exec_op *op, const struct mu_ability *ability)
+is_on_wrong_node(const struct mu_exec_op *op, const struct mu_fence_caps *caps)
 {
-    return ability->is_on_target && !op->request.is_return &&
+    return caps->is_on_target && !op->request.is_return &&
            strcmp(op->request.op.name, "on") == 0 && op->request.target &&
            mu_text_casecmp(op->request.target, op->exec->config.host.node_name) != 0;
 }
 
 static bool
-calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
+calls_start(struct mu_exec_op *op, const struct mu_fence_caps *caps)
 {
-    const struct mu_call_wish wish = {.op_name = op->request.op.name,
+    const struct mu_call_request call_request = {.op_name = op->request.op.name,
                                       .is_return = op->request.is_return,
                                       .type = op->request.type,
                                       .params = op->request.params,
                                       .params_count = op->request.params_count};
     struct mu_errbuf err;
 
-    if (is_misplaced(op, ability)) {
+    if (is_on_wrong_node(op, caps)) {
         mu_exec_op_reason(op,
                           "%s can only unfence the node that it runs on; remove the "
                           "location constraint that keeps %s off %s",
@@ -226,14 +226,14 @@ calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
         return false;
     }
     op->call = 0;
-    op->calls_count = mu_ability_calls(ability, &wish, op->calls, &err);
+    op->calls_count = mu_fence_caps_plan_calls(caps, &call_request, op->calls, &err);
     if (op->calls_count < 0) {
         mu_exec_op_reason(op, "%s", err.text);
         mu_exec_op_result(op, MU_OP_END_ERROR, 1);
         return false;
     }
     if (op->calls_count > 0 && op->calls[0].purpose == MU_CALL_LIST &&
-        list_recall(op)) {
+        host_list_from_cache(op)) {
         op->call++;
     }
     if (op->calls_count == 0) {
@@ -245,9 +245,9 @@ calls_begin(struct mu_exec_op *op, const struct mu_ability *ability)
 }
 
 bool
-mu_exec_fence_begin(struct mu_exec_op *op)
+mu_exec_fence_start(struct mu_exec_op *op)
 {
-    static const struct mu_ability unknown;
+    static const struct mu_fence_caps unknown;
     bool is_metadata = strcmp(op->request.op.name, "metadata") == 0;
     const struct mu_exec_agent *agent;
 
@@ -262,22 +262,22 @@ mu_exec_fence_begin(struct mu_exec_op *op)
         call_prepare(op);
         return true;
     }
-    return calls_begin(op, agent ? &agent->ability : &unknown);
+    return calls_start(op, agent ? &agent->caps : &unknown);
 }
 
 /* Reads the metadata that has come. */
 static bool
-learn(struct mu_exec_op *op)
+metadata_read(struct mu_exec_op *op)
 {
     const struct mu_exec_output *output = op->process.streams;
-    struct mu_ability ability = {0};
+    struct mu_fence_caps caps = {0};
     struct mu_errbuf err;
 
     op->is_learning = false;
     if (op->end == MU_OP_END_EXITED && op->rc == 0 && output &&
-        mu_ability_read((struct mu_span){output->data, output->size}, &ability,
+        mu_fence_caps_read((struct mu_span){output->data, output->size}, &caps,
                         &err) == 0) {
-        (void)agent_keep(op->exec, op->request.type, op->stamp, &ability);
+        (void)agent_cache_put(op->exec, op->request.type, op->stamp, &caps);
     } else {
         mu_log(MU_TRACE_WARNING,
                "cannot read the metadata of fence agent \"%s\"; assuming that "
@@ -288,13 +288,13 @@ learn(struct mu_exec_op *op)
         return false;
     }
     op->reason[0] = '\0';
-    return calls_begin(op, &ability);
+    return calls_start(op, &caps);
 }
 
 /* Reads the list that has come. Returns whether the node can be switched by
  * this device, for all that is known. */
 static bool
-list_judge(struct mu_exec_op *op)
+host_list_evaluate(struct mu_exec_op *op)
 {
     const struct mu_exec_output *output = op->process.streams;
     struct mu_span answer = {output->data, output->size};
@@ -305,10 +305,10 @@ list_judge(struct mu_exec_op *op)
         answer.size--; /* Half a name may be another one's. */
     }
     if (op->end == MU_OP_END_EXITED && op->rc == 0) {
-        rc = mu_ability_find_plug(answer, wanted_of(op), op->plug,
+        rc = mu_fence_caps_find_plug(answer, target_port_name(op), op->plug,
                                   sizeof(op->plug));
         if (rc != -ENODATA && !is_cut) {
-            list_keep(op, answer);
+            host_list_cache(op, answer);
         }
     }
     if (rc == 0 || ((rc == -ENODATA || (rc == -ENOENT && is_cut)) &&
@@ -320,12 +320,12 @@ list_judge(struct mu_exec_op *op)
             op,
             "%s has several ports named %s; list them all in its "
             "pcmk_host_map",
-            op->request.op.resource, wanted_of(op));
+            op->request.op.resource, target_port_name(op));
     } else if (rc == -ENOENT) {
         mu_exec_op_reason(op,
                           "%s does not know %s: the name is not in the device's port list; "
                           "map the node to a port with pcmk_host_map",
-                          op->request.op.resource, wanted_of(op));
+                          op->request.op.resource, target_port_name(op));
     } else if (op->reason[0] == '\0') {
         mu_exec_op_reason(op, "%s did not return a port list",
                           op->request.op.resource);
@@ -338,7 +338,7 @@ list_judge(struct mu_exec_op *op)
 
 /* The node is down, that is what counts: its return keeps nobody waiting. */
 static void
-return_start(struct mu_exec_op *op)
+power_on_start(struct mu_exec_op *op)
 {
     struct mu_exec_request request = op->request;
     int64_t own_ms = mu_agent_fence_timeout_ms(&op->request, "on");
@@ -359,11 +359,11 @@ mu_exec_fence_advance(struct mu_exec_op *op)
     bool is_good = op->end == MU_OP_END_EXITED && op->rc == 0;
 
     if (op->is_learning) {
-        return learn(op);
+        return metadata_read(op);
     }
     switch (call->purpose) {
     case MU_CALL_LIST:
-        if (!list_judge(op)) {
+        if (!host_list_evaluate(op)) {
             return false;
         }
         break;
@@ -375,7 +375,7 @@ mu_exec_fence_advance(struct mu_exec_op *op)
     case MU_CALL_ACT:
     case MU_CALL_RETURN:
         if (is_good && op->call + 1 < op->calls_count) {
-            return_start(op);
+            power_on_start(op);
         }
         return false;
     }
@@ -408,7 +408,7 @@ mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc)
 }
 
 void
-mu_exec_fence_learn(struct mu_exec_op *op)
+mu_exec_fence_fetch_metadata(struct mu_exec_op *op)
 {
     const struct mu_exec_request request = {.agent_class = MU_AGENT_FENCE,
                                           .type = op->request.type,

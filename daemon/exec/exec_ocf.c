@@ -34,7 +34,7 @@ struct mu_exec_ocf {
 /* Tells whether the result of the operation is compared with parameters of
  * later, or the operation itself depends on what the agent can do. */
 static bool
-is_concerned(const struct mu_exec_request *request)
+needs_metadata(const struct mu_exec_request *request)
 {
     return request->agent_class == MU_AGENT_OCF && request->provider &&
            request->type && request->op.interval_ms == 0 &&
@@ -43,14 +43,14 @@ is_concerned(const struct mu_exec_request *request)
 }
 
 static bool
-wants_advice(const struct mu_exec_request *request)
+needs_advised_timeout(const struct mu_exec_request *request)
 {
     return request->is_timeout_open && request->agent_class == MU_AGENT_OCF && request->provider &&
            request->type;
 }
 
 static bool
-is_of(const struct mu_exec_ocf *agent, const struct mu_exec_request *request)
+is_same_agent(const struct mu_exec_ocf *agent, const struct mu_exec_request *request)
 {
     char name[2 * MU_NAME_SIZE_MAX];
 
@@ -64,7 +64,7 @@ agent_find(const struct mu_exec_op *op)
 {
     struct mu_exec_ocf *agent = op->exec->ocf_agents;
 
-    while (agent && !is_of(agent, &op->request)) {
+    while (agent && !is_same_agent(agent, &op->request)) {
         agent = agent->next;
     }
     return agent;
@@ -96,7 +96,7 @@ on_metadata(void *user, const struct mu_exec_result *result)
         struct mu_exec_op *op = queue->head;
 
         if (op && op->is_waiting && op->state == MU_EXEC_OP_DELAYED &&
-            is_of(agent, &op->request)) {
+            is_same_agent(agent, &op->request)) {
             op->is_waiting = false;
             mu_exec_op_run(op);
         }
@@ -104,7 +104,7 @@ on_metadata(void *user, const struct mu_exec_result *result)
 }
 
 static void
-agent_ask(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
+metadata_request(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
 {
     const struct mu_exec_request request = {.agent_class = MU_AGENT_OCF,
                                           .provider = op->request.provider,
@@ -120,7 +120,7 @@ agent_ask(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
 }
 
 bool
-mu_exec_ocf_begin(struct mu_exec_op *op)
+mu_exec_ocf_start(struct mu_exec_op *op)
 {
     struct mu_agent_name name = {MU_AGENT_OCF, op->request.provider,
                                  op->request.type};
@@ -129,8 +129,8 @@ mu_exec_ocf_begin(struct mu_exec_op *op)
     struct mu_digest stamp;
     char *path;
 
-    if (!(is_concerned(&op->request) ||
-          (wants_advice(&op->request) && op->request.op.interval_ms == 0)) ||
+    if (!(needs_metadata(&op->request) ||
+          (needs_advised_timeout(&op->request) && op->request.op.interval_ms == 0)) ||
         mu_agent_locate(&op->exec->arena, &op->exec->config.host, &name, &path,
                         &err) < 0) {
         return true;
@@ -152,16 +152,16 @@ mu_exec_ocf_begin(struct mu_exec_op *op)
         (!mu_digest_is_equal(agent->stamp, stamp) ||
          mu_instant_is_due(agent->until, mu_clock_now()))) {
         agent->stamp = stamp;
-        agent_ask(agent, op);
+        metadata_request(agent, op);
     }
     op->is_waiting = agent->is_asked;
     return !op->is_waiting;
 }
 
 int64_t
-mu_exec_ocf_advice_ms(const struct mu_exec_op *op)
+mu_exec_ocf_advised_timeout_ms(const struct mu_exec_op *op)
 {
-    const struct mu_exec_ocf *agent = wants_advice(&op->request) ? agent_find(op) : NULL;
+    const struct mu_exec_ocf *agent = needs_advised_timeout(&op->request) ? agent_find(op) : NULL;
 
     return agent ? mu_advice_find_ms(&agent->advice, &op->request) : 0;
 }
@@ -170,7 +170,7 @@ const char *
 mu_exec_ocf_action(const struct mu_exec_op *op)
 {
     const struct mu_exec_ocf *agent =
-        is_concerned(&op->request) ? agent_find(op) : NULL;
+        needs_metadata(&op->request) ? agent_find(op) : NULL;
 
     return agent && agent->reload.action &&
                    strcmp(op->request.op.name, "reload-agent") == 0
@@ -179,10 +179,10 @@ mu_exec_ocf_action(const struct mu_exec_op *op)
 }
 
 void
-mu_exec_ocf_tell(const struct mu_exec_op *op, struct mu_exec_result *result)
+mu_exec_ocf_add_reload_params(const struct mu_exec_op *op, struct mu_exec_result *result)
 {
     const struct mu_exec_ocf *agent =
-        is_concerned(&op->request) ? agent_find(op) : NULL;
+        needs_metadata(&op->request) ? agent_find(op) : NULL;
 
     if (agent && !agent->is_asked) {
         result->restart_params = agent->reload.restart_params;
@@ -191,7 +191,7 @@ mu_exec_ocf_tell(const struct mu_exec_op *op, struct mu_exec_result *result)
 }
 
 void
-mu_exec_ocf_forget(struct mu_exec *exec)
+mu_exec_ocf_clear_cache(struct mu_exec *exec)
 {
     while (exec->ocf_agents) {
         struct mu_exec_ocf *agent = exec->ocf_agents;

@@ -64,11 +64,11 @@ mu_exec_op_run(struct mu_exec_op *op)
     struct mu_exec *exec = op->exec;
     static uint64_t counter;
 
-    if (!mu_exec_ocf_begin(op)) {
+    if (!mu_exec_ocf_start(op)) {
         op->state = MU_EXEC_OP_DELAYED;
         return;
     }
-    op->request.timeout_ms = mu_advice_apply_ms(&op->request, mu_exec_ocf_advice_ms(op));
+    op->request.timeout_ms = mu_advice_apply_ms(&op->request, mu_exec_ocf_advised_timeout_ms(op));
     op->started = mu_clock_now();
     op->started_wall_ms = mu_clock_wall_ms();
     op->record.deadline =
@@ -88,7 +88,7 @@ mu_exec_op_run(struct mu_exec_op *op)
         return;
     }
     if (op->request.agent_class == MU_AGENT_FENCE) {
-        if (fence_answer(op) || !mu_exec_fence_begin(op)) {
+        if (fence_answer(op) || !mu_exec_fence_start(op)) {
             mu_exec_op_report_later(op);
             return;
         }
@@ -238,12 +238,12 @@ fence_answer(struct mu_exec_op *op)
     case MU_AGENT_FENCE_START:
         return lease_answer(op);
     case MU_AGENT_FENCE_STOP:
-        mu_exec_fence_forget(exec, op->request.op.resource);
+        mu_exec_fence_clear_cache(exec, op->request.op.resource);
         device_register(exec, op->request.op.resource, false);
         mu_exec_op_result(op, MU_OP_END_EXITED, 0);
         return true;
     case MU_AGENT_FENCE_PROBE:
-        mu_exec_fence_learn(op);
+        mu_exec_fence_fetch_metadata(op);
         mu_exec_op_result(op, MU_OP_END_EXITED,
                           device_is_registered(exec, op->request.op.resource) ? 0
                                                                           : 7);

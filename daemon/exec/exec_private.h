@@ -15,7 +15,7 @@
 #include "daemon/exec/exec.h"
 #include "daemon/exec/exec_process.h"
 #include "daemon/exec/exec_record.h"
-#include "model/ability.h"
+#include "model/fence_caps.h"
 #include "model/reload.h"
 
 enum mu_exec_op_state {
@@ -136,24 +136,24 @@ void mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *reque
 
 /* Returns whether an operation can begin at once. Else its OCF agent is being
  * asked about itself, and the operation is run after that. */
-bool mu_exec_ocf_begin(struct mu_exec_op *op);
+bool mu_exec_ocf_start(struct mu_exec_op *op);
 
 /* Returns the timeout that the OCF agent advises for the operation, or 0. */
-int64_t mu_exec_ocf_advice_ms(const struct mu_exec_op *op);
+int64_t mu_exec_ocf_advised_timeout_ms(const struct mu_exec_op *op);
 
 /* Returns the word with which the OCF agent is called for the operation. */
 const char *mu_exec_ocf_action(const struct mu_exec_op *op);
 
 /* Adds to the result what the agent has said about its parameters. */
-void mu_exec_ocf_tell(const struct mu_exec_op *op,
+void mu_exec_ocf_add_reload_params(const struct mu_exec_op *op,
                       struct mu_exec_result *result);
 
 /* Forgets what all agents have said. */
-void mu_exec_ocf_forget(struct mu_exec *exec);
+void mu_exec_ocf_clear_cache(struct mu_exec *exec);
 
 /* Chooses what an operation on a fence device calls first. False when there is
  * nothing to call: its result is set. */
-bool mu_exec_fence_begin(struct mu_exec_op *op);
+bool mu_exec_fence_start(struct mu_exec_op *op);
 
 /* Goes on after a call has ended, by itself or at its deadline. Returns whether
  * another one is to be launched; else the operation has ended. */
@@ -170,9 +170,9 @@ int32_t mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc);
 
 /* Asks in the background what the agent can do, unless that is known: when a
  * node must be fenced, there is no time to lose. */
-void mu_exec_fence_learn(struct mu_exec_op *op);
+void mu_exec_fence_fetch_metadata(struct mu_exec_op *op);
 
 /* Forgets what the device said; null: everything about all of them. */
-void mu_exec_fence_forget(struct mu_exec *exec, const char *resource);
+void mu_exec_fence_clear_cache(struct mu_exec *exec, const char *resource);
 
 #endif /* MU_DAEMON_EXEC_EXEC_PRIVATE_H */

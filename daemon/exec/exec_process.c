@@ -17,7 +17,7 @@ enum {
 };
 
 static void
-check_in(struct mu_exec_process *process, int64_t delay_ms)
+check_schedule(struct mu_exec_process *process, int64_t delay_ms)
 {
     mu_loop_timer_arm(&process->timer, mu_instant_after(mu_clock_now(), delay_ms));
 }
@@ -72,7 +72,7 @@ kill_tree(struct mu_exec_process *process)
     if (is_gone || mu_instant_is_due(process->kill_end, now)) {
         report_exit(process, !is_gone);
     } else {
-        check_in(process, RETRY_MS);
+        check_schedule(process, RETRY_MS);
     }
 }
 
@@ -89,7 +89,7 @@ on_change(void *user)
     } else if (has_exited) {
         report_exit(process, false); /* What it has left running is a service. */
     } else {
-        check_in(process, RETRY_MS);
+        check_schedule(process, RETRY_MS);
     }
 }
 
@@ -112,7 +112,7 @@ supervise(struct mu_exec_process *process, const struct mu_exec_tree *tree, int 
     process->tree = *tree;
     process->pidfd = pidfd;
     if (mu_loop_fd_add(process->loop, pidfd, POLLIN, on_pidfd, process) < 0) {
-        check_in(process, RETRY_MS);
+        check_schedule(process, RETRY_MS);
     }
 }
 
@@ -212,7 +212,7 @@ mu_exec_process_kill(struct mu_exec_process *process, int64_t grace_ms)
     if (grace_ms > 0) {
         mu_exec_tree_term(tree);
     }
-    check_in(process, grace_ms);
+    check_schedule(process, grace_ms);
 }
 
 int

@@ -28,7 +28,7 @@ mu_guardd_client_state_name(enum mu_guard_state state)
 
 /* Returns 0 with an answer that is followed by a NUL, or a negative errno. */
 static int
-ask(const struct mu_settings *settings, const char *request, struct mu_span *ret_answer)
+guard_request(const struct mu_settings *settings, const char *request, struct mu_span *ret_answer)
 {
     static unsigned char answer[MU_GUARD_CONTROL_SIZE_MAX + 1];
     const struct timeval timeout = {.tv_sec = ANSWER_S};
@@ -82,7 +82,7 @@ fail(const char *text)
 }
 
 static int
-ask_fail(int error)
+request_fail(int error)
 {
     char text[LINE_SIZE];
 
@@ -95,12 +95,12 @@ ask_fail(int error)
 }
 
 static int
-report_ask(const struct mu_settings *settings, const struct mu_guard_report **ret_report)
+report_fetch(const struct mu_settings *settings, const struct mu_guard_report **ret_report)
 {
     static struct mu_guard_report report;
     static struct mu_arena arena;
     struct mu_span answer = {0};
-    int error = ask(settings, MU_GUARDD_STATUS, &answer);
+    int error = guard_request(settings, MU_GUARDD_STATUS, &answer);
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     *ret_report = &report;
@@ -122,10 +122,10 @@ int
 mu_guardd_client_status(const struct mu_settings *settings)
 {
     const struct mu_guard_report *report;
-    int error = report_ask(settings, &report);
+    int error = report_fetch(settings, &report);
 
     if (error) {
-        (void)ask_fail(error);
+        (void)request_fail(error);
         return is_absent(error) ? MU_GUARDD_EXIT_ABSENT : MU_GUARDD_EXIT_FAILED;
     }
     field_print("state", mu_guardd_client_state_name(report->state));
@@ -149,15 +149,15 @@ mu_guardd_client_test(const struct mu_settings *settings)
 {
     const struct mu_guard_report *report;
     struct mu_span answer = {0};
-    int error = report_ask(settings, &report);
+    int error = report_fetch(settings, &report);
 
     /* The reset will not wait for the page cache. In a container that is the host's. */
     if (!error && !report->is_holding && !mu_machine_is_container()) {
         sync();
     }
-    error = error ? error : ask(settings, MU_GUARDD_TEST, &answer);
+    error = error ? error : guard_request(settings, MU_GUARDD_TEST, &answer);
     if (error || !answer.data) {
-        return ask_fail(error);
+        return request_fail(error);
     }
     if (answer.data[0] != '0') {
         return fail((const char *)answer.data + 1);
@@ -189,7 +189,7 @@ mu_guardd_client_probe(const struct mu_settings *settings, const struct mu_guard
         return fail("cannot probe the watchdog: permission denied; run this command as root");
     }
     mu_guardd_notes_read(&notes, settings->state_folder);
-    if (!choice->path && report_ask(settings, &report) == 0 && report->watchdog[0] != '\0') {
+    if (!choice->path && report_fetch(settings, &report) == 0 && report->watchdog[0] != '\0') {
         (void)mu_text_format(device.name, sizeof(device.name), "%s", report->watchdog);
     } else if (!mu_guardd_device_choose(&device, choice, true) || !is_available(&device)) {
         return fail(device.fault);

@@ -18,7 +18,7 @@ enum { LINE_SIZE = 128, ANSWER_MS = 3000 };
 
 /* Returns the number in the answer, or a negative errno; -EINVAL for a refusal. */
 static int
-ask(struct mu_guardd_device *device, const char *request)
+stand_in_request(struct mu_guardd_device *device, const char *request)
 {
     struct pollfd answer = {.fd = device->fd, .events = POLLIN};
     char line[LINE_SIZE];
@@ -60,7 +60,7 @@ stand_in_open(struct mu_guardd_device *device)
         connect(device->fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
         (void)mu_guardd_device_fail(device, "cannot connect to watchdog \"%s\": %s", device->path,
                                     strerror(errno));
-    } else if (ask(device, "get") >= 0) {
+    } else if (stand_in_request(device, "get") >= 0) {
         return true;
     }
     if (device->fd >= 0) {
@@ -88,38 +88,38 @@ stand_in_set_timeout(struct mu_guardd_device *device, int seconds)
     char request[LINE_SIZE];
 
     (void)mu_text_format(request, sizeof(request), "timeout %d", seconds);
-    return ask(device, request);
+    return stand_in_request(device, request);
 }
 
 static int
 stand_in_get_timeout(struct mu_guardd_device *device)
 {
-    return ask(device, "get");
+    return stand_in_request(device, "get");
 }
 
 static bool
 stand_in_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
 {
-    return ask(device, "fires") == timeout_ms;
+    return stand_in_request(device, "fires") == timeout_ms;
 }
 
 static bool
 stand_in_feed(struct mu_guardd_device *device, bool must_start)
 {
     (void)must_start;
-    return ask(device, "feed") >= 0;
+    return stand_in_request(device, "feed") >= 0;
 }
 
 static bool
 stand_in_stop(struct mu_guardd_device *device)
 {
-    return ask(device, "stop") >= 0;
+    return stand_in_request(device, "stop") >= 0;
 }
 
 static bool
 stand_in_release(struct mu_guardd_device *device)
 {
-    return ask(device, "stop") != -EINVAL;
+    return stand_in_request(device, "stop") != -EINVAL;
 }
 
 bool
@@ -128,7 +128,7 @@ mu_guardd_stand_in_reset(struct mu_guardd_device *device, enum mu_guard_action a
     static const char *const requests[] = {
         [MU_GUARD_REBOOT] = "reset", [MU_GUARD_OFF] = "off", [MU_GUARD_CRASHDUMP] = "crashdump"};
 
-    return ask(device, requests[action]) >= 0;
+    return stand_in_request(device, requests[action]) >= 0;
 }
 
 const struct mu_guardd_driver mu_guardd_stand_in_driver = {

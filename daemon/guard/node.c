@@ -197,7 +197,7 @@ step_due(const struct mu_guardd_node *node)
 }
 
 static void
-turn_run(struct mu_guardd_node *node)
+loop_iterate(struct mu_guardd_node *node)
 {
     struct pollfd fds[FDS_COUNT] = {
         [UDP_FD] = {.fd = node->udp.fd, .events = POLLIN},
@@ -236,7 +236,7 @@ exit_prepare(struct mu_guardd_node *node)
         (void)mu_guardd_watchdog_continue(watchdog, node->process.now, &answer);
     }
     if (atomic_load(&node->memory->trail.is_running)) {
-        mu_guardd_notes_set_danger(&node->notes, "muster-guard was stopped while the node ran "
+        mu_guardd_notes_set_reset_warning(&node->notes, "muster-guard was stopped while the node ran "
                                                  "resources, and was not started again");
         mu_guardd_log(MU_TRACE_WARNING, "exiting with the watchdog running; this node resets "
                                         "unless muster-guard is started again at once");
@@ -286,7 +286,7 @@ node_open(struct mu_guardd_node *node, const struct mu_settings *settings,
     mu_guardd_watchdog_init(&node->watchdog, choice, &node->memory->trail);
     mu_guardd_log(MU_TRACE_INFO, "muster-guard " PACKAGE_VERSION " starting");
     mu_guardd_notes_read(&node->notes, settings->state_folder);
-    mu_guardd_notes_begin(&node->notes, boot_id);
+    mu_guardd_notes_review_last_boot(&node->notes, boot_id);
     mu_guardd_file_init(&node->record, settings->state_folder, MU_GUARD_RECORD);
     error = mu_guardd_file_read(&node->record);
     if (error) {
@@ -318,7 +318,7 @@ mu_guardd_node_run(const struct mu_settings *settings, const struct mu_guardd_ch
     crashes_catch(&node);
     mu_guardd_systemd_ready();
     while (node.phase == MU_GUARDD_RUNNING) {
-        turn_run(&node);
+        loop_iterate(&node);
     }
     if (node.phase == MU_GUARDD_EXITING) {
         exit_prepare(&node);

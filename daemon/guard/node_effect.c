@@ -25,7 +25,7 @@ static void
 watchdog_close(struct mu_guardd_node *node)
 {
     mu_guardd_watchdog_close(&node->watchdog);
-    mu_guardd_notes_set_watched(&node->notes, false);
+    mu_guardd_notes_set_watchdog_running(&node->notes, false);
     if (node->notes.test_due.ms != INT64_MAX) {
         mu_guardd_notes_cancel_test(&node->notes);
         node->is_testing = false;
@@ -41,7 +41,7 @@ reset(struct mu_guardd_node *node, enum mu_guard_action action, const char *caus
     node->phase = MU_GUARDD_RESETTING;
     mu_guardd_log_kind(MU_LOG_SELF_FENCING, "resetting this node: %s", cause);
     mu_guardd_notes_cancel_test(&node->notes);
-    mu_guardd_notes_set_danger(&node->notes, cause);
+    mu_guardd_notes_set_reset_warning(&node->notes, cause);
     mu_guardd_notes_flush(&node->notes, end_ms);
     mu_guardd_log_flush(end_ms);
     mu_guardd_watchdog_reset(&node->watchdog, action);
@@ -52,7 +52,7 @@ test_answer(struct mu_guardd_node *node, const char *refusal)
 {
     node->is_testing = !refusal;
     if (!refusal) {
-        mu_guardd_notes_set_watched(&node->notes, false);
+        mu_guardd_notes_set_watchdog_running(&node->notes, false);
         mu_guardd_notes_start_test(&node->notes, node->watchdog.name,
                                    node->watchdog.answer.timeout_ms, node->process.now);
     }
@@ -82,11 +82,11 @@ effect_perform(struct mu_guardd_node *node, const struct mu_guard_effect *effect
         break;
     case MU_GUARD_EFFECT_FEED:
         *ret_fault = mu_guardd_watchdog_feed(&node->watchdog);
-        mu_guardd_notes_set_watched(&node->notes, true);
+        mu_guardd_notes_set_watchdog_running(&node->notes, true);
         return true;
     case MU_GUARD_EFFECT_STOP:
         *ret_fault = mu_guardd_watchdog_stop(&node->watchdog);
-        mu_guardd_notes_set_watched(&node->notes, false);
+        mu_guardd_notes_set_watchdog_running(&node->notes, false);
         return *ret_fault != NULL;
     case MU_GUARD_EFFECT_CLOSE:
         watchdog_close(node);
@@ -95,7 +95,7 @@ effect_perform(struct mu_guardd_node *node, const struct mu_guard_effect *effect
         reset(node, effect->reset.action, effect->reset.cause);
         break;
     case MU_GUARD_EFFECT_DANGER:
-        mu_guardd_notes_set_danger(&node->notes, effect->text);
+        mu_guardd_notes_set_reset_warning(&node->notes, effect->text);
         break;
     case MU_GUARD_EFFECT_DISK:
         mu_disks_submit(node->disks, &effect->disk);

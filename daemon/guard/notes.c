@@ -179,7 +179,7 @@ reset_log(const struct mu_guardd_notes *notes)
 }
 
 void
-mu_guardd_notes_begin(struct mu_guardd_notes *notes, const char *boot_id)
+mu_guardd_notes_review_last_boot(struct mu_guardd_notes *notes, const char *boot_id)
 {
     bool has_rebooted = strcmp(notes->boot, boot_id) != 0;
 
@@ -216,7 +216,7 @@ cause_format(char note[static MU_GUARDD_NOTE_SIZE], const char *cause)
 }
 
 void
-mu_guardd_notes_set_danger(struct mu_guardd_notes *notes, const char *cause)
+mu_guardd_notes_set_reset_warning(struct mu_guardd_notes *notes, const char *cause)
 {
     notes->is_dirty |= cause || notes->danger[0] != '\0';
     notes->danger[0] = '\0';
@@ -226,7 +226,7 @@ mu_guardd_notes_set_danger(struct mu_guardd_notes *notes, const char *cause)
 }
 
 void
-mu_guardd_notes_set_watched(struct mu_guardd_notes *notes, bool is_watched)
+mu_guardd_notes_set_watchdog_running(struct mu_guardd_notes *notes, bool is_watched)
 {
     if (is_watched != (notes->watched[0] != '\0')) {
         (void)mu_text_format(notes->watched, sizeof(notes->watched), "%s", is_watched ? "yes" : "");

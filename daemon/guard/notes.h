@@ -46,11 +46,11 @@ struct mu_guardd_notes {
 void mu_guardd_notes_read(struct mu_guardd_notes *notes, const char *directory);
 
 /* Concludes and logs what the previous boot or process has left. */
-void mu_guardd_notes_begin(struct mu_guardd_notes *notes, const char *boot_id);
+void mu_guardd_notes_review_last_boot(struct mu_guardd_notes *notes, const char *boot_id);
 
 /* 'cause' is null if the danger is over. */
-void mu_guardd_notes_set_danger(struct mu_guardd_notes *notes, const char *cause);
-void mu_guardd_notes_set_watched(struct mu_guardd_notes *notes, bool is_watched);
+void mu_guardd_notes_set_reset_warning(struct mu_guardd_notes *notes, const char *cause);
+void mu_guardd_notes_set_watchdog_running(struct mu_guardd_notes *notes, bool is_watched);
 
 /* The driver reports that the watchdog has ended the previous boot. */
 void mu_guardd_notes_set_fired(struct mu_guardd_notes *notes);

@@ -78,13 +78,13 @@ mu_guardd_systemd_ready(void)
 }
 
 bool
-mu_guardd_systemd_keep(int fd)
+mu_guardd_systemd_store_fd(int fd)
 {
     return has_store && state_send("FDSTORE=1\nFDNAME=watchdog", fd, 0);
 }
 
 void
-mu_guardd_systemd_drop(void)
+mu_guardd_systemd_remove_fd(void)
 {
     if (has_store) {
         mu_guardd_systemd_notify("FDSTOREREMOVE=1\nFDNAME=watchdog");

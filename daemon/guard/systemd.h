@@ -19,9 +19,9 @@ void mu_guardd_systemd_notify(const char *state);
 void mu_guardd_systemd_ready(void);
 
 /* Lets systemd keep 'fd' for the next process. Returns false if it does not. */
-bool mu_guardd_systemd_keep(int fd);
+bool mu_guardd_systemd_store_fd(int fd);
 
 /* Lets systemd close its copy, without blocking. */
-void mu_guardd_systemd_drop(void);
+void mu_guardd_systemd_remove_fd(void);
 
 #endif /* MU_DAEMON_GUARD_SYSTEMD_H */

@@ -73,7 +73,7 @@ mu_guardd_udp_close(struct mu_guardd_udp *udp)
 
 /* Keeps the address that was asked, and leaves the interface to the routing table. */
 static void
-local_keep(struct mu_guardd_udp *udp, const struct msghdr *message)
+local_address_save(struct mu_guardd_udp *udp, const struct msghdr *message)
 {
     size_t offset = udp->has_ipv6 ? offsetof(struct in6_pktinfo, ipi6_ifindex)
                                   : offsetof(struct in_pktinfo, ipi_ifindex);
@@ -107,7 +107,7 @@ mu_guardd_udp_receive(struct mu_guardd_udp *udp, struct mu_guard_datagram *ret_d
         memcpy(udp->peer.ip + IPV4_OFFSET, &from.v4.sin_addr, sizeof(from.v4.sin_addr));
         udp->peer.port = ntohs(from.v4.sin_port);
     }
-    local_keep(udp, &message);
+    local_address_save(udp, &message);
     *ret_datagram = (struct mu_guard_datagram){{udp->bytes, (size_t)size}, udp->peer};
     return true;
 }

@@ -61,7 +61,7 @@ device_prepare(struct mu_guardd_watchdog *watchdog)
     if (device->fd < 0 && !device_acquire(watchdog)) {
         return false;
     }
-    watchdog->is_kept = watchdog->is_kept || mu_guardd_systemd_keep(device->fd);
+    watchdog->is_kept = watchdog->is_kept || mu_guardd_systemd_store_fd(device->fd);
     if (!device->driver->identify(device)) {
         return false;
     }
@@ -162,7 +162,7 @@ device_release(struct mu_guardd_watchdog *watchdog)
         return;
     }
     atomic_store(&watchdog->trail->is_running, 0);
-    mu_guardd_systemd_drop();
+    mu_guardd_systemd_remove_fd();
     watchdog->is_kept = false;
     watchdog->stuck_due = MU_INSTANT_NEVER;
     (void)close(device->fd);

@@ -166,7 +166,7 @@ cluster_find(const struct witness *witness, struct mu_span bytes)
 }
 
 static void
-stranger_log(struct witness *witness, const struct mu_guard_address *peer)
+unknown_peer_log(struct witness *witness, const struct mu_guard_address *peer)
 {
     char text[INET6_ADDRSTRLEN] = "";
 
@@ -196,7 +196,7 @@ datagram_take(struct witness *witness, struct mu_guard_event *event)
         keys_follow(witness);
         cluster = cluster_find(witness, bytes);
         if (!cluster) {
-            stranger_log(witness, &event->datagram.peer);
+            unknown_peer_log(witness, &event->datagram.peer);
         }
     }
     cluster_step(witness, cluster ? cluster : &witness->stranger, event);

@@ -22,7 +22,7 @@ mu_guardd_worker_fd(void)
 }
 
 static void
-call(struct mu_guardd_worker *worker)
+task_run(struct mu_guardd_worker *worker)
 {
     worker->run(worker->context);
     atomic_store(&worker->is_finished, true);
@@ -36,7 +36,7 @@ thread_run(void *context)
 
     for (;;) {
         if (sem_wait(&worker->started) == 0) {
-            call(worker);
+            task_run(worker);
         }
     }
     return NULL;
@@ -59,7 +59,7 @@ mu_guardd_worker_start(struct mu_guardd_worker *worker)
         (void)sem_post(&worker->started);
     } else {
         /* A call that might block is better than a record that is never stored. */
-        call(worker);
+        task_run(worker);
     }
 }
 

@@ -73,7 +73,7 @@ child_create(const char *parent, const char *name, char ret_directory[PATH_SIZE]
 
 /* Creates the cgroup 'name' below 'parent', which a musterd that exits may remove meanwhile. */
 static bool
-place_create(struct mu_job_confine_place *place, const char *parent, const char *name)
+cgroup_create(struct mu_job_confine_place *place, const char *parent, const char *name)
 {
     char base[PATH_SIZE];
 
@@ -98,7 +98,7 @@ place_create(struct mu_job_confine_place *place, const char *parent, const char 
 }
 
 static void
-places_create(struct mu_job_confinement *confinement, const char *name)
+cgroups_create(struct mu_job_confinement *confinement, const char *name)
 {
     char parents[MU_JOB_CGROUP_ROLES_COUNT][PATH_SIZE];
 
@@ -115,7 +115,7 @@ places_create(struct mu_job_confinement *confinement, const char *name)
     for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
         struct mu_job_confine_place *place = &confinement->places[role];
 
-        if (place->version != 0 && !place_create(place, parents[role], name)) {
+        if (place->version != 0 && !cgroup_create(place, parents[role], name)) {
             *place = (struct mu_job_confine_place){.task_fd = -1};
         }
     }
@@ -123,7 +123,7 @@ places_create(struct mu_job_confinement *confinement, const char *name)
 
 /* Finds the hierarchies in which systemd has created the scope 'name'. */
 static void
-places_find(struct mu_job_confinement *confinement, const char *name)
+cgroups_find(struct mu_job_confinement *confinement, const char *name)
 {
     for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
         const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(role);
@@ -140,7 +140,7 @@ places_find(struct mu_job_confinement *confinement, const char *name)
 
 /* Creates the two children of 'place'. */
 static bool
-place_split(const struct mu_job_confine_place *place, char ret_task[PATH_SIZE])
+cgroup_split(const struct mu_job_confine_place *place, char ret_task[PATH_SIZE])
 {
     if (place->version == 0 || !child_create(place->directory, "supervisor", ret_task) ||
         !caller_move(place->version, ret_task)) {
@@ -166,7 +166,7 @@ cpu_limit(struct mu_job_confine_place *place, int32_t cpu)
     char task[PATH_SIZE];
     int rc;
 
-    if (!place_split(place, task)) {
+    if (!cgroup_split(place, task)) {
         return false;
     }
     /* The attributes of a scope's own cgroup are systemd's. */
@@ -185,7 +185,7 @@ memory_limit(struct mu_job_confine_place *place, int32_t memory_mib, char ret_ta
 {
     int64_t bytes = (int64_t)memory_mib << 20;
 
-    if (!place_split(place, ret_task) ||
+    if (!cgroup_split(place, ret_task) ||
         mu_cgroup_write(ret_task, place->version == 2 ? "memory.max" : "memory.limit_in_bytes",
                         "%" PRId64, bytes) < 0) {
         return false;
@@ -211,7 +211,7 @@ scope_enter(struct mu_job_confinement *confinement, const char *name,
                            &confinement->scope_error) < 0) {
         return false;
     }
-    places_find(confinement, unit);
+    cgroups_find(confinement, unit);
     return true;
 }
 
@@ -230,7 +230,7 @@ mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job
     (void)mu_text_format(name, sizeof(name), MU_JOB_CGROUP_PREFIX "%" PRIu64 "-%016" PRIx64,
                          order->job, unique);
     if (!mu_job_cgroup_has_systemd() || !scope_enter(confinement, name, order)) {
-        places_create(confinement, name);
+        cgroups_create(confinement, name);
     }
     confinement->is_cpu_limited =
         order->cpu > 0 && cpu_limit(&confinement->places[MU_JOB_CGROUP_CPU], order->cpu);

@@ -193,7 +193,7 @@ mu_job_directory_export(uint64_t number)
     output_export(number, record);
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     mu_writer_init(&writer, &arena);
-    mu_job_result_visit(&archive, &(struct mu_job_result){.how = (enum mu_job_how)header.how,
+    mu_job_result_visit(&archive, &(struct mu_job_result){.how = (enum mu_job_end_cause)header.how,
                                                           .rc = header.rc,
                                                           .text = header.text});
     rc = file_write(number, MU_JOB_RUN_RESULT, (struct mu_span){writer.data, writer.size});

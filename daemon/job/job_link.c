@@ -20,8 +20,8 @@ enum {
 };
 
 /* A wish of a client, as bytes. */
-struct wish {
-    struct wish *next;
+struct queued_request {
+    struct queued_request *next;
     uint64_t client;
     uint64_t request;
     size_t size;
@@ -32,8 +32,8 @@ struct mu_job_link {
     struct mu_job_link_config config;
     struct mu_job_runner *runner;
     struct mu_loop_timer timer; /* Armed while wishes wait. */
-    struct wish *first;
-    struct wish *last;
+    struct queued_request *first;
+    struct queued_request *last;
     uint32_t count;
 };
 
@@ -52,27 +52,27 @@ on_end(void *user, uint64_t number, const struct mu_job_result *result)
 }
 
 static void
-on_wish(void *user)
+on_request(void *user)
 {
     struct mu_job_link *link = user;
-    struct wish *wish = link->first;
+    struct queued_request *queued_request = link->first;
     struct mu_job_entry entry = {.text = ""};
     struct mu_arena arena;
     struct mu_reader reader;
     struct mu_archive archive = {.reader = &reader, .arena = &arena};
     struct mu_event event = {.type = MU_EVENT_JOB};
 
-    link->first = wish->next;
+    link->first = queued_request->next;
     link->last = link->first ? link->last : NULL;
     link->count--;
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    mu_reader_init(&reader, (struct mu_span){wish->bytes, wish->size});
+    mu_reader_init(&reader, (struct mu_span){queued_request->bytes, queued_request->size});
     mu_job_entry_visit(&archive, &entry);
     mu_assert(mu_reader_is_done(&reader));
-    event.job = (struct mu_event_job){wish->client, wish->request, &entry};
+    event.job = (struct mu_event_job){queued_request->client, queued_request->request, &entry};
     link->config.step(link->config.user, &event);
     mu_arena_done(&arena);
-    free(wish);
+    free(queued_request);
     if (link->first) {
         mu_loop_timer_arm(&link->timer, mu_clock_now());
     }
@@ -90,7 +90,7 @@ mu_job_link_new(const struct mu_job_link_config *config, struct mu_job_link **re
         return -ENOMEM;
     }
     link->config = *config;
-    mu_loop_timer_init(&link->timer, config->loop, on_wish, link);
+    mu_loop_timer_init(&link->timer, config->loop, on_request, link);
     rc = mu_job_runner_new(&(struct mu_job_run_config){.loop = config->loop,
                                                        .folder = config->folder,
                                                        .function = on_end,
@@ -112,7 +112,7 @@ mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
     struct mu_arena arena;
     struct mu_writer writer;
     struct mu_archive archive = {.writer = &writer};
-    struct wish *wish;
+    struct queued_request *queued_request;
 
     if (link->count == WAITING_COUNT_MAX) {
         return -E2BIG;
@@ -120,25 +120,25 @@ mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     mu_writer_init(&writer, &arena);
     mu_job_entry_visit(&archive, &copy);
-    wish = malloc(sizeof(*wish) + writer.size);
-    if (wish) {
-        *wish = (struct wish){.client = client, .request = request, .size = writer.size};
-        memcpy(wish->bytes, writer.data, writer.size);
+    queued_request = malloc(sizeof(*queued_request) + writer.size);
+    if (queued_request) {
+        *queued_request = (struct queued_request){.client = client, .request = request, .size = writer.size};
+        memcpy(queued_request->bytes, writer.data, writer.size);
         if (link->last) {
-            link->last->next = wish;
+            link->last->next = queued_request;
         } else {
-            link->first = wish;
+            link->first = queued_request;
             mu_loop_timer_arm(&link->timer, mu_clock_now());
         }
-        link->last = wish;
+        link->last = queued_request;
         link->count++;
     }
     mu_arena_done(&arena);
-    return wish ? 0 : -ENOMEM;
+    return queued_request ? 0 : -ENOMEM;
 }
 
 static void
-begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *node)
+run_start(struct mu_job_link *link, const struct mu_effect_job *effect, const char *node)
 {
     struct mu_job_order order;
     struct mu_arena arena;
@@ -149,7 +149,7 @@ begin(struct mu_job_link *link, const struct mu_effect_job *effect, const char *
                order.job);
     }
     order.memory_mib = effect->memory_limit_mib;
-    mu_job_run_begin(link->runner, &order);
+    mu_job_run_start(link->runner, &order);
     mu_arena_done(&arena);
 }
 
@@ -158,12 +158,12 @@ mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
                     const char *node)
 {
     if (effect->type == MU_EFFECT_JOB_BEGIN) {
-        begin(link, &effect->job, node);
+        run_start(link, &effect->job, node);
     } else if (effect->type == MU_EFFECT_JOB_STOP) {
         mu_job_run_stop(link->runner, effect->job.number);
     } else {
         mu_assert(effect->type == MU_EFFECT_JOB_TAKEN);
-        mu_job_run_taken(link->runner, effect->job.number);
+        mu_job_run_acknowledge(link->runner, effect->job.number);
     }
 }
 
@@ -186,16 +186,16 @@ mu_job_link_output_path(const struct mu_job_link *link, uint64_t number,
 void
 mu_job_link_free(struct mu_job_link *link)
 {
-    struct wish *next;
+    struct queued_request *next;
 
     if (!link) {
         return;
     }
     mu_loop_timer_disarm(&link->timer);
     mu_job_runner_free(link->runner);
-    for (struct wish *wish = link->first; wish; wish = next) {
-        next = wish->next;
-        free(wish);
+    for (struct queued_request *queued_request = link->first; queued_request; queued_request = next) {
+        next = queued_request->next;
+        free(queued_request);
     }
     free(link);
 }

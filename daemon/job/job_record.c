@@ -22,7 +22,7 @@ enum {
 _Static_assert(sizeof(struct mu_job_record_header) == HEADER_SIZE, "the format is stored");
 
 static uint64_t
-least(uint64_t a, uint64_t b)
+minimum(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
@@ -173,7 +173,7 @@ mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *te
 
 /* Truncating the file instead would make ext4 write it to disk. */
 int
-mu_job_record_blank(const char *path)
+mu_job_record_clear(const char *path)
 {
     struct mu_job_record record = {.fd = open(path, O_WRONLY | O_CLOEXEC)};
     int rc = record.fd < 0 || fchmod(record.fd, 0600) < 0 ? -errno : mu_job_record_store(&record);
@@ -206,7 +206,7 @@ mu_job_record_append(struct mu_job_record *record, const char *data, size_t size
 
     while (size > 0) {
         ssize_t written =
-            pwrite(record->fd, data, least(size, contiguous_size(*offset)), position_of(*offset));
+            pwrite(record->fd, data, minimum(size, contiguous_size(*offset)), position_of(*offset));
 
         if (written <= 0) {
             break;
@@ -267,13 +267,13 @@ stream_read(int fd, uint64_t *offset, void *buffer, size_t size)
             return 0;
         }
         if (from < HEAD_SIZE) {
-            return bytes_read(fd, buffer, least(size, HEAD_SIZE - from), position_of(from));
+            return bytes_read(fd, buffer, minimum(size, HEAD_SIZE - from), position_of(from));
         }
         if (i > 0 || from < start) {
             start += i > 0 && start > HEAD_SIZE ? RING_SIZE / 2 : 0;
             from = from > start ? from : start;
         }
-        got = bytes_read(fd, buffer, least(least(size, total - from), contiguous_size(from)),
+        got = bytes_read(fd, buffer, minimum(minimum(size, total - from), contiguous_size(from)),
                          position_of(from));
         if (from >= tail_start(size_read(fd))) {
             *offset = from;
@@ -334,7 +334,7 @@ mu_job_record_output_abridged(const char *path, uint64_t offset, void *buffer, s
     offset -= HEAD_SIZE;
     length = strlen(notice);
     if (offset < length) {
-        length = least(size, length - offset);
+        length = minimum(size, length - offset);
         memcpy(buffer, notice + offset, length);
         return (int64_t)length;
     }

@@ -36,7 +36,7 @@ struct mu_job_record_header {
     uint64_t job;         /* A header with neither a job nor a result is blank. */
     uint32_t uid;
     uint32_t has_result;
-    int32_t how; /* enum mu_job_how */
+    int32_t how; /* enum mu_job_end_cause */
     int32_t rc;
     char text[480];
     char cgroup[512]; /* The directory of the cgroup of all its processes, or empty. */
@@ -70,7 +70,7 @@ pid_t mu_job_record_read(const char *path, struct mu_job_record_header *ret_head
 int mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *text);
 
 /* Blanks the record of a run that has finished without output. 0 or negative errno. */
-MU_NODISCARD int mu_job_record_blank(const char *path);
+MU_NODISCARD int mu_job_record_clear(const char *path);
 
 /* Marks that the cluster has stored the result, and tests for that mark. */
 void mu_job_record_mark_taken(const char *path);

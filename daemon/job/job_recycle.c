@@ -87,7 +87,7 @@ mu_job_recycle_provide(struct mu_job_recycler *recycler, const char *jobs, uint6
     }
     silent = recycler->numbers[--recycler->count];
     if (mark_set(jobs, silent) &&
-        mu_job_record_blank(mu_job_directory_record(jobs, silent, from)) == 0 &&
+        mu_job_record_clear(mu_job_directory_record(jobs, silent, from)) == 0 &&
         renameat2(AT_FDCWD, from, AT_FDCWD, mu_job_directory_record(jobs, number, to),
                   RENAME_NOREPLACE) < 0) {
         (void)unlink(from);

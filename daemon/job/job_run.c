@@ -42,7 +42,7 @@ struct run {
     int starts_count;
     int start_error; /* Why the last supervisor could not write the record. */
     bool is_stopping;
-    bool is_told;   /* Its end was reported. */
+    bool is_reported;   /* Its end was reported. */
     bool is_silent; /* A supervisor of this daemon has recorded a success without output. */
 };
 
@@ -62,30 +62,30 @@ struct mu_job_runner {
 /* ---- What became of it --------------------------------------------------------------- */
 
 static void
-look_in(struct run *run, int64_t delay_ms)
+poll_schedule(struct run *run, int64_t delay_ms)
 {
     mu_loop_timer_arm(&run->timer, mu_instant_after(mu_clock_now(), delay_ms));
 }
 
 /* 'run' may be freed on return. */
 static void
-tell(struct run *run, const struct mu_job_result *result)
+result_report(struct run *run, const struct mu_job_result *result)
 {
-    run->is_told = true;
+    run->is_reported = true;
     run->runner->config.function(run->runner->config.user, run->number, result);
 }
 
 /* Ends a run that has no supervisor. The record keeps any supervisor from starting it later. */
 static void
-conclude(struct run *run, enum mu_job_how how, int32_t rc, const char *text)
+unsupervised_run_finish(struct run *run, enum mu_job_end_cause how, int32_t rc, const char *text)
 {
     char path[PATH_SIZE];
 
     if (mu_job_record_conclude(mu_job_directory_record(run->runner->folder, run->number, path),
                                (int32_t)how, rc, text) == -EALREADY) {
-        look_in(run, KILL_PAUSE_MS);
+        poll_schedule(run, KILL_PAUSE_MS);
     } else {
-        tell(run, &(struct mu_job_result){.how = how, .rc = rc, .text = text});
+        result_report(run, &(struct mu_job_result){.how = how, .rc = rc, .text = text});
     }
 }
 
@@ -99,7 +99,7 @@ static void
 supervisor_adopt(struct run *run, pid_t pid)
 {
     if (mu_exec_process_adopt(&run->adopted, &(struct mu_exec_tree){.leader = pid}) < 0) {
-        look_in(run, KILL_PAUSE_MS);
+        poll_schedule(run, KILL_PAUSE_MS);
     } else if (run->is_stopping) {
         mu_exec_process_signal(&run->adopted, SIGTERM);
     }
@@ -114,7 +114,7 @@ run_start(struct run *run)
     int rc = run->order ? -EIO : -ENOMEM;
 
     if (run->is_stopping) {
-        conclude(run, MU_JOB_STOPPED, 0, "");
+        unsupervised_run_finish(run, MU_JOB_STOPPED, 0, "");
         return;
     }
     if (run->order && run->starts_count++ < STARTS_COUNT_MAX) {
@@ -136,7 +136,7 @@ run_start(struct run *run)
         (void)mu_text_format(text, sizeof(text), "%s cannot be run: %s", runner->program,
                              strerror(-rc));
     }
-    conclude(run, MU_JOB_REFUSED, 0, text);
+    unsupervised_run_finish(run, MU_JOB_REFUSED, 0, text);
 }
 
 /* The run has lost its supervisor. It ends only when none of its processes is left. */
@@ -149,15 +149,15 @@ orphans_kill(struct run *run, const char *cgroup)
     if (mu_job_cgroup_kill(cgroup) > 0 ||
         mu_exec_tree_kill(
             &(struct mu_exec_tree){.leader = -1, .marker = marker, .is_leader_gone = true}) > 0) {
-        look_in(run, KILL_PAUSE_MS);
+        poll_schedule(run, KILL_PAUSE_MS);
         return;
     }
     mu_job_cgroup_remove_everywhere(cgroup);
-    conclude(run, MU_JOB_SIGNALLED, SIGKILL, "its supervisor process was killed");
+    unsupervised_run_finish(run, MU_JOB_SIGNALLED, SIGKILL, "its supervisor process was killed");
 }
 
 static void
-on_look(void *user)
+on_poll(void *user)
 {
     struct run *run = user;
     struct mu_job_record_header header;
@@ -170,19 +170,19 @@ on_look(void *user)
     if (holder > 0) {
         supervisor_adopt(run, holder);
     } else if (holder == -EMFILE || holder == -ENFILE || holder == -ENOMEM) {
-        look_in(run, KILL_PAUSE_MS); /* It may well be running. */
+        poll_schedule(run, KILL_PAUSE_MS); /* It may well be running. */
     } else if (holder < 0 && mu_job_recycle_was_silent(run->runner->folder, run->number)) {
-        tell(run, &(struct mu_job_result){.how = MU_JOB_EXITED, .text = ""});
+        result_report(run, &(struct mu_job_result){.how = MU_JOB_EXITED, .text = ""});
     } else if (holder < 0) {
         run_start(run);
     } else if (header.has_result && header.how >= 0 && header.how < MU_JOB_LOST) {
         run->is_silent = run->starts_count > 0 && header.how == MU_JOB_EXITED && header.rc == 0 &&
                          !header.text[0] && header.output_size == 0;
         run->runner->growth_size += header.output_size;
-        tell(run, &(struct mu_job_result){
-                      .how = (enum mu_job_how)header.how, .rc = header.rc, .text = header.text});
+        result_report(run, &(struct mu_job_result){
+                      .how = (enum mu_job_end_cause)header.how, .rc = header.rc, .text = header.text});
     } else if (header.has_result) {
-        tell(run, &(struct mu_job_result){
+        result_report(run, &(struct mu_job_result){
                       .how = MU_JOB_SIGNALLED, .rc = SIGKILL, .text = "its result cannot be read"});
     } else {
         orphans_kill(run, header.cgroup);
@@ -196,7 +196,7 @@ on_supervisor_done(void *user, int error)
 
     run->supervisor = NULL;
     run->start_error = error == -EALREADY ? 0 : error;
-    on_look(run);
+    on_poll(run);
 }
 
 static void
@@ -206,7 +206,7 @@ on_adopted_exit(void *user, const struct mu_exec_exit *exit)
 
     (void)exit;
     mu_exec_process_done(&run->adopted);
-    on_look(run);
+    on_poll(run);
 }
 
 /* ---- From outside -------------------------------------------------------------------- */
@@ -230,7 +230,7 @@ run_add(struct mu_job_runner *runner, uint64_t number)
     if (run) {
         *run = (struct run){.next = runner->runs, .runner = runner, .number = number};
         mu_exec_process_init(&run->adopted, runner->config.loop, on_adopted_exit, run);
-        mu_loop_timer_init(&run->timer, runner->config.loop, on_look, run);
+        mu_loop_timer_init(&run->timer, runner->config.loop, on_poll, run);
         runner->runs = run;
     }
     return run;
@@ -249,7 +249,7 @@ run_free(struct run *run)
 }
 
 static void
-order_keep(struct run *run, const struct mu_job_order *order)
+order_save(struct run *run, const struct mu_job_order *order)
 {
     struct mu_writer writer;
     struct mu_archive archive = {.writer = &writer};
@@ -267,19 +267,19 @@ order_keep(struct run *run, const struct mu_job_order *order)
 }
 
 void
-mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order)
+mu_job_run_start(struct mu_job_runner *runner, const struct mu_job_order *order)
 {
     struct run *run = run_find(runner, order->number);
 
-    if (run && !run->is_told) {
+    if (run && !run->is_reported) {
         return;
     }
     run = run ? run : run_add(runner, order->number);
     if (run && !run->order) {
-        order_keep(run, order);
+        order_save(run, order);
     }
     if (run) {
-        look_in(run, 0);
+        poll_schedule(run, 0);
     }
 }
 
@@ -296,7 +296,7 @@ mu_job_run_stop(struct mu_job_runner *runner, uint64_t number)
         } else if (is_adopted(run)) {
             mu_exec_process_signal(&run->adopted, SIGTERM);
         } else {
-            look_in(run, 0);
+            poll_schedule(run, 0);
         }
     }
 }
@@ -332,7 +332,7 @@ on_tidy(void *user)
 }
 
 void
-mu_job_run_taken(struct mu_job_runner *runner, uint64_t number)
+mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number)
 {
     char path[PATH_SIZE];
     bool is_recycled = false;
@@ -380,13 +380,13 @@ mu_job_run_output(const struct mu_job_runner *runner, uint64_t number, uint64_t 
 }
 
 static int
-directories_create(const char *folder)
+directories_create(const char *directory)
 {
     static const char *const names[] = {"", MU_JOB_RUN_RECORDS, MU_JOB_RUN_SILENT};
     char path[PATH_SIZE];
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        (void)mu_text_format(path, sizeof(path), "%s/%s", folder, names[i]);
+        (void)mu_text_format(path, sizeof(path), "%s/%s", directory, names[i]);
         if (mkdir(path, 0700) < 0 && errno != EEXIST) {
             return -errno;
         }

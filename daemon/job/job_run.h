@@ -42,14 +42,14 @@ MU_NODISCARD int mu_job_runner_new(const struct mu_job_run_config *config,
                                    struct mu_errbuf *err);
 
 /* Begins a run, or finds out what has become of it. */
-void mu_job_run_begin(struct mu_job_runner *runner, const struct mu_job_order *order);
+void mu_job_run_start(struct mu_job_runner *runner, const struct mu_job_order *order);
 
 /* Asks it to end: SIGTERM, after 10 seconds SIGKILL, for all of its processes. */
 void mu_job_run_stop(struct mu_job_runner *runner, uint64_t number);
 
 /* Everybody knows how it ended. What it printed is kept for seven days, and less when
  * all of it takes more than 1 GiB; see job_tidy.h. */
-void mu_job_run_taken(struct mu_job_runner *runner, uint64_t number);
+void mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number);
 
 /* Writes the path of the file that holds the output of a run; read it with job_record.h. */
 void mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,

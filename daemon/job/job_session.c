@@ -71,7 +71,7 @@ user_find(struct mu_job_session *session, const struct mu_job_order *order, stru
 /* Without a file, PAM would use the service "other", which sets no limits or denies all. The
  * built-in stack is written to the working directory. */
 static int
-pam_begin(struct mu_job_session *session)
+pam_handle_open(struct mu_job_session *session)
 {
     static const struct pam_conv conversation = {.conv = on_conversation};
     static const char stack[] = "account required pam_unix.so broken_shadow\n"
@@ -147,7 +147,7 @@ mu_job_session_open(struct mu_job_session *session, const struct mu_job_order *o
     if (geteuid() != 0) {
         return true;
     }
-    rc = pam_begin(session);
+    rc = pam_handle_open(session);
     if (rc == PAM_SUCCESS) {
         /* The origin that rules of pam_access and pam_time match. */
         (void)pam_set_item(session->pam, PAM_TTY, SERVICE);

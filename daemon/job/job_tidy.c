@@ -23,7 +23,7 @@ enum {
 };
 
 /* A run that may be removed. The runs of 0.2 count as one job of one user. */
-struct old {
+struct old_run {
     uint64_t number;
     uint64_t job;
     uint32_t uid;
@@ -32,10 +32,10 @@ struct old {
     int64_t size;
 };
 
-struct olds {
+struct old_runs {
     const char *jobs;
     int64_t expired_s; /* Runs that have not changed since are removed. */
-    struct old *items; /* On the heap. */
+    struct old_run *items; /* On the heap. */
     size_t count;
     size_t capacity;
     int64_t size;
@@ -45,7 +45,7 @@ static const char *const files[FILES_COUNT] = {MU_JOB_RUN_ORDER, MU_JOB_RUN_OUTP
                                                MU_JOB_RUN_RESULT, "draft"};
 
 static void
-old_remove(const char *jobs, const struct old *old)
+old_run_remove(const char *jobs, const struct old_run *old)
 {
     char path[PATH_SIZE];
 
@@ -62,11 +62,11 @@ old_remove(const char *jobs, const struct old *old)
 /* ---- By age -------------------------------------------------------------------------- */
 
 static void
-olds_add(struct olds *olds, struct old old)
+old_runs_add(struct old_runs *olds, struct old_run old)
 {
     if (olds->count == olds->capacity) {
         size_t capacity = olds->capacity ? olds->capacity * 2 : 256;
-        struct old *items = reallocarray(olds->items, capacity, sizeof(*items));
+        struct old_run *items = reallocarray(olds->items, capacity, sizeof(*items));
 
         if (!items) {
             return;
@@ -80,9 +80,9 @@ olds_add(struct olds *olds, struct old old)
 }
 
 static void
-record_visit(struct olds *olds, uint64_t number)
+record_visit(struct old_runs *olds, uint64_t number)
 {
-    struct old old = {.number = number};
+    struct old_run old = {.number = number};
     char path[PATH_SIZE];
     struct stat status;
 
@@ -91,17 +91,17 @@ record_visit(struct olds *olds, uint64_t number)
     }
     old.size = (int64_t)status.st_blocks * 512;
     if (status.st_mtime < olds->expired_s && mu_job_record_holder(path) == 0) {
-        old_remove(olds->jobs, &old);
+        old_run_remove(olds->jobs, &old);
     } else if (mu_job_record_is_taken(&status)) {
-        olds_add(olds, old);
+        old_runs_add(olds, old);
     }
 }
 
 /* The order is removed when the cluster has stored the result. */
 static void
-directory_visit(struct olds *olds, uint64_t number)
+directory_visit(struct old_runs *olds, uint64_t number)
 {
-    struct old old = {.number = number, .uid = UINT32_MAX, .is_directory = true};
+    struct old_run old = {.number = number, .uid = UINT32_MAX, .is_directory = true};
     char path[PATH_SIZE];
     int64_t changed_s = 0;
     struct stat status;
@@ -119,14 +119,14 @@ directory_visit(struct olds *olds, uint64_t number)
     }
     (void)mu_job_directory_path(olds->jobs, number, MU_JOB_RUN_ORDER, path);
     if (changed_s < olds->expired_s && mu_job_record_holder(path) == 0) {
-        old_remove(olds->jobs, &old);
+        old_run_remove(olds->jobs, &old);
     } else if (old.size > 0 && access(path, F_OK) < 0) {
-        olds_add(olds, old);
+        old_runs_add(olds, old);
     }
 }
 
 static void
-bitmap_visit(struct olds *olds, uint64_t number)
+bitmap_visit(struct old_runs *olds, uint64_t number)
 {
     char path[PATH_SIZE];
     struct stat status;
@@ -139,7 +139,7 @@ bitmap_visit(struct olds *olds, uint64_t number)
 }
 
 static bool
-numbers_visit(struct olds *olds, const char *name, void (*visit)(struct olds *, uint64_t))
+numbers_visit(struct old_runs *olds, const char *name, void (*visit)(struct old_runs *, uint64_t))
 {
     char path[PATH_SIZE];
     const struct dirent *entry;
@@ -166,10 +166,10 @@ enum level { LEVEL_USER, LEVEL_JOB };
 
 /* Sorts by user and job, and within a job in the order of removal. */
 static int
-old_compare(const void *a, const void *b)
+old_run_compare(const void *a, const void *b)
 {
-    const struct old *left = a;
-    const struct old *right = b;
+    const struct old_run *left = a;
+    const struct old_run *right = b;
 
     if (left->uid != right->uid) {
         return left->uid < right->uid ? -1 : 1;
@@ -184,10 +184,10 @@ old_compare(const void *a, const void *b)
 }
 
 /* Returns the end of the user's or job's runs that start at 'first', and their size. */
-static const struct old *
-group_end(const struct old *first, const struct old *end, enum level level, int64_t *ret_size)
+static const struct old_run *
+group_end(const struct old_run *first, const struct old_run *end, enum level level, int64_t *ret_size)
 {
-    const struct old *at = first;
+    const struct old_run *at = first;
 
     for (*ret_size = 0;
          at < end && at->uid == first->uid && (level == LEVEL_USER || at->job == first->job);
@@ -199,7 +199,7 @@ group_end(const struct old *first, const struct old *end, enum level level, int6
 
 /* Returns the size of the groups if none keeps more than 'share'. */
 static int64_t
-capped_size(const struct old *first, const struct old *end, enum level level, int64_t share)
+capped_size(const struct old_run *first, const struct old_run *end, enum level level, int64_t share)
 {
     int64_t sum = 0;
     int64_t size;
@@ -213,7 +213,7 @@ capped_size(const struct old *first, const struct old *end, enum level level, in
 
 /* Max-min fairness: returns the least share with which the groups use up 'budget'. */
 static int64_t
-share_find(const struct old *first, const struct old *end, enum level level, int64_t budget)
+share_find(const struct old_run *first, const struct old_run *end, enum level level, int64_t budget)
 {
     int64_t low = 0;
     int64_t high = budget;
@@ -233,7 +233,7 @@ share_find(const struct old *first, const struct old *end, enum level level, int
 /* Trims the oldest jobs first, and stops as soon as the rest fits: runs are removed whole, so
  * many jobs with one run each would otherwise all lose it. */
 static void
-user_trim(const char *jobs, const struct old *first, const struct old *end, int64_t budget)
+user_trim(const char *jobs, const struct old_run *first, const struct old_run *end, int64_t budget)
 {
     int64_t share = share_find(first, end, LEVEL_JOB, budget);
     int64_t total;
@@ -241,10 +241,10 @@ user_trim(const char *jobs, const struct old *first, const struct old *end, int6
     (void)group_end(first, end, LEVEL_USER, &total);
     while (first < end && total > budget) {
         int64_t size;
-        const struct old *next = group_end(first, end, LEVEL_JOB, &size);
+        const struct old_run *next = group_end(first, end, LEVEL_JOB, &size);
 
         for (; size >= share && size > 0 && total > budget; first++) {
-            old_remove(jobs, first);
+            old_run_remove(jobs, first);
             size -= first->size;
             total -= first->size;
         }
@@ -253,13 +253,13 @@ user_trim(const char *jobs, const struct old *first, const struct old *end, int6
 }
 
 static void
-olds_trim(struct olds *olds, int64_t size_max)
+old_runs_trim(struct old_runs *olds, int64_t size_max)
 {
-    const struct old *end = olds->items + olds->count;
+    const struct old_run *end = olds->items + olds->count;
     int64_t share;
 
     for (size_t i = 0; i < olds->count; i++) {
-        struct old *old = &olds->items[i];
+        struct old_run *old = &olds->items[i];
         struct mu_job_record_header header;
         char path[PATH_SIZE];
 
@@ -270,11 +270,11 @@ olds_trim(struct olds *olds, int64_t size_max)
             old->is_success = header.how == MU_JOB_EXITED && header.rc == 0;
         }
     }
-    qsort(olds->items, olds->count, sizeof(olds->items[0]), old_compare);
+    qsort(olds->items, olds->count, sizeof(olds->items[0]), old_run_compare);
     share = share_find(olds->items, end, LEVEL_USER, size_max);
-    for (const struct old *first = olds->items; first < end;) {
+    for (const struct old_run *first = olds->items; first < end;) {
         int64_t size;
-        const struct old *next = group_end(first, end, LEVEL_USER, &size);
+        const struct old_run *next = group_end(first, end, LEVEL_USER, &size);
 
         user_trim(olds->jobs, first, next, share);
         first = next;
@@ -284,7 +284,7 @@ olds_trim(struct olds *olds, int64_t size_max)
 int
 mu_job_tidy(const char *path, int64_t size_max)
 {
-    struct olds olds = {.jobs = path, .expired_s = mu_clock_wall_ms() / 1000 - AGE_MAX_S};
+    struct old_runs olds = {.jobs = path, .expired_s = mu_clock_wall_ms() / 1000 - AGE_MAX_S};
 
     (void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
     if (!numbers_visit(&olds, "", directory_visit)) {
@@ -294,7 +294,7 @@ mu_job_tidy(const char *path, int64_t size_max)
     (void)numbers_visit(&olds, MU_JOB_RUN_RECORDS, record_visit);
     (void)numbers_visit(&olds, MU_JOB_RUN_SILENT, bitmap_visit);
     if (olds.count > 0 && olds.size > size_max) {
-        olds_trim(&olds, size_max);
+        old_runs_trim(&olds, size_max);
     }
     free(olds.items);
     return EXIT_SUCCESS;

@@ -76,7 +76,7 @@ reap(struct run *run)
 
 /* Terminates the run for the reason 'how', unless its command has exited meanwhile. */
 static void
-interrupt(struct run *run, enum mu_job_how how)
+interrupt(struct run *run, enum mu_job_end_cause how)
 {
     if (!reap(run) && !run->is_ending && !run->watch.tree.is_leader_gone) {
         run->result->how = how;

@@ -104,11 +104,11 @@ action_perform(struct mu_remote_worker *worker, struct mu_ledger_action action,
                                            .text = worker->runner_error.text});
         }
     } else if (action.type == MU_LEDGER_BEGIN) {
-        mu_job_run_begin(runner, order);
+        mu_job_run_start(runner, order);
     } else if (action.type == MU_LEDGER_STOP) {
         mu_job_run_stop(runner, action.number);
     } else {
-        mu_job_run_taken(runner, action.number);
+        mu_job_run_acknowledge(runner, action.number);
     }
 }
 

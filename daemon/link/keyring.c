@@ -19,7 +19,7 @@ struct secrets {
 };
 
 static bool
-is_same(const struct mu_remote_secret *a, const struct mu_remote_secret *b)
+secrets_equal(const struct mu_remote_secret *a, const struct mu_remote_secret *b)
 {
     return memcmp(a->bytes, b->bytes, sizeof(a->bytes)) == 0;
 }
@@ -39,7 +39,7 @@ secrets_read(const struct mu_keyring *keyring, struct secrets *ret_secrets, stru
     ret_secrets->is_new = has_present;
     size = mu_file_read(ret_secrets->path, O_NONBLOCK, kept, sizeof(kept));
     for (ssize_t i = 0; i < size / (ssize_t)sizeof(kept[0]); i++) {
-        if (has_present && is_same(&kept[i], &ret_secrets->items[0])) {
+        if (has_present && secrets_equal(&kept[i], &ret_secrets->items[0])) {
             ret_secrets->is_new = i > 0;
         } else if (ret_secrets->count < MU_KEYRING_KEPT_MAX) {
             ret_secrets->items[ret_secrets->count++] = kept[i];
@@ -68,7 +68,7 @@ secrets_store(const struct secrets *secrets)
 }
 
 void
-mu_keyring_remember(const struct mu_keyring *keyring)
+mu_keyring_save_secret(const struct mu_keyring *keyring)
 {
     struct secrets secrets;
 

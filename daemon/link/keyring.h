@@ -21,7 +21,7 @@ struct mu_keyring {
 };
 
 /* Keeps the secret of the present authkey, if there is one. A failure is logged. */
-void mu_keyring_remember(const struct mu_keyring *keyring);
+void mu_keyring_save_secret(const struct mu_keyring *keyring);
 
 /* Returns how many keys 'node' can have; if none, with a message. They are derived from the
  * present authkey, the former ones and Pacemaker's, in that order. */

@@ -186,7 +186,7 @@ entry_get(struct mu_resolver *resolver, const char *name)
 }
 
 struct mu_resolver_host *
-mu_resolver_look_up(struct mu_resolver *resolver, const char *name)
+mu_resolver_lookup(struct mu_resolver *resolver, const char *name)
 {
     struct entry *entry = entry_get(resolver, name);
 

@@ -45,6 +45,6 @@ void mu_resolver_free(struct mu_resolver *resolver);
 
 /* Returns the host 'name', which lives as long as the resolver. Unless the name is an address,
  * the host is pending and has the addresses of its previous lookup. */
-struct mu_resolver_host *mu_resolver_look_up(struct mu_resolver *resolver, const char *name);
+struct mu_resolver_host *mu_resolver_lookup(struct mu_resolver *resolver, const char *name);
 
 #endif /* MU_DAEMON_LINK_RESOLVER_H */

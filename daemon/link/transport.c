@@ -37,7 +37,7 @@ struct link {
     uint32_t key; /* The one that is being tried. */
     struct mu_tls_stream *stream;
     bool is_open;
-    struct mu_asks_node *asker; /* Null before the first request. */
+    struct mu_remote_clients_node *asker; /* Null before the first request. */
     struct mu_loop_timer timer; /* Ends a wait for the resolver or an address; reports a fault. */
     enum mu_link_fault fault;
     char *text; /* Not null: the link has failed. */
@@ -71,7 +71,7 @@ link_find(const struct mu_transport *transport, uint64_t id)
 static void
 stream_close(struct link *link)
 {
-    mu_asks_close(link->asker);
+    mu_remote_clients_close(link->asker);
     link->asker = NULL;
     mu_tls_stream_free(link->stream);
     link->stream = NULL;
@@ -160,7 +160,7 @@ on_drained(void *user)
 {
     const struct link *link = user;
 
-    mu_asks_resume(link->asker);
+    mu_remote_clients_resume(link->asker);
 }
 
 /* Selects the next key or address. Returns false, and fails the link, if there is none. */
@@ -338,7 +338,7 @@ link_open(struct mu_transport *transport, const struct mu_effect_link *effect)
         link_fail(link, MU_LINK_FAULT_HANDSHAKE, text.text);
         return;
     }
-    link->host = mu_resolver_look_up(transport->resolver, effect->address);
+    link->host = mu_resolver_lookup(transport->resolver, effect->address);
     link->address = link->host->first;
     if (link->host->is_pending) {
         mu_loop_timer_arm(&link->timer, mu_instant_after(mu_clock_now(), link->host->count > 0
@@ -405,9 +405,9 @@ link_ask(struct link *link, const struct mu_effect_link_ask *ask)
     const char *offense;
 
     if (!link->asker) {
-        link->asker = mu_asks_open(link->transport->config.asks, ask->node, link->stream);
+        link->asker = mu_remote_clients_open(link->transport->config.asks, ask->node, link->stream);
     }
-    offense = mu_asks_take(link->asker, ask);
+    offense = mu_remote_clients_receive(link->asker, ask);
     if (offense) {
         mu_errbuf_set(&text, "the node %s; check it for an intrusion, and restart muster-remoted",
                       offense);

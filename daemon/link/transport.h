@@ -9,7 +9,7 @@
  * Invariant: events are only reported from the loop, never while an effect is performed. */
 
 #include "daemon/exec/exec.h"
-#include "daemon/link/asks.h"
+#include "daemon/link/remote_clients.h"
 #include "daemon/link/keyring.h"
 #include "daemon/store/identity.h"
 #include "node/effect.h"
@@ -22,7 +22,7 @@ struct mu_transport_config {
     struct mu_loop *loop;
     const struct mu_identity *identity; /* Valid before the first effect. */
     struct mu_keyring keyring;
-    struct mu_asks *asks;
+    struct mu_remote_clients *asks;
     void (*step)(void *user, struct mu_event *event);
     void *user;
 };

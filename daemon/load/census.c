@@ -134,7 +134,7 @@ process_find(const struct mu_load_census *census, int64_t pid)
 
 /* Finds a process in another count; its pid may belong to a new process there. */
 static const struct mu_load_process *
-same_find(const struct mu_load_census *census, const struct mu_load_process *process)
+same_process_find(const struct mu_load_census *census, const struct mu_load_process *process)
 {
     const struct mu_load_process *found = process_find(census, process->pid);
 
@@ -145,7 +145,7 @@ static uint32_t
 owner_choose(struct count *count, const struct mu_load_process *process,
              const struct mu_load_process *parent)
 {
-    const struct mu_load_process *before = same_find(count->last, process);
+    const struct mu_load_process *before = same_process_find(count->last, process);
     uint32_t kept = before && before->owner_id
                         ? mu_load_targets_find(count->targets, before->owner_id)
                         : NO_OWNER;
@@ -183,7 +183,7 @@ owner_decide(struct count *count, struct mu_load_process *process)
 
         child->owner = owner_choose(count, child, process);
         child->owner_id = child->owner != NO_OWNER ? count->ids[child->owner] : NULL;
-        child->is_settled = same_find(count->last, child) != NULL;
+        child->is_settled = same_process_find(count->last, child) != NULL;
         process = child;
     }
 }
@@ -211,7 +211,7 @@ memory_add(struct count *count, const struct mu_load_process *process, struct mu
 
 /* Returns the living ancestor of the same resource that has got the time of an ended process. */
 static const struct mu_load_process *
-heir_find(const struct count *count, const struct mu_load_process *ended)
+live_ancestor_find(const struct count *count, const struct mu_load_process *ended)
 {
     const struct mu_load_process *ancestor = ended;
 
@@ -220,8 +220,8 @@ heir_find(const struct count *count, const struct mu_load_process *ended)
         if (!ancestor || ancestor->owner_id != ended->owner_id) {
             return NULL;
         }
-        if (same_find(&count->next, ancestor)) {
-            return same_find(&count->next, ancestor);
+        if (same_process_find(&count->next, ancestor)) {
+            return same_process_find(&count->next, ancestor);
         }
     }
     return NULL;
@@ -235,7 +235,7 @@ tallies_fill(struct count *count, struct mu_load_tally *tallies)
 
     for (size_t i = 0; i < count->next.processes.count; i++) {
         const struct mu_load_process *process = &count->next.processes.items[i];
-        const struct mu_load_process *before = same_find(count->last, process);
+        const struct mu_load_process *before = same_process_find(count->last, process);
 
         if (process->owner != NO_OWNER) {
             struct mu_load_tally *tally = &tallies[process->owner];
@@ -248,7 +248,7 @@ tallies_fill(struct count *count, struct mu_load_tally *tallies)
     for (size_t i = 0; i < count->last->processes.count; i++) {
         const struct mu_load_process *old = &count->last->processes.items[i];
         const struct mu_load_process *heir =
-            old->owner_id && !same_find(&count->next, old) ? heir_find(count, old) : NULL;
+            old->owner_id && !same_process_find(&count->next, old) ? live_ancestor_find(count, old) : NULL;
 
         /* The heir now shows all the time of that process, of which some was counted before. */
         if (heir && heir->owner != NO_OWNER) {

@@ -5,7 +5,7 @@
 
 #include "base/panic.h"
 #include "daemon/job/job_usage.h"
-#include "load/pace.h"
+#include "load/interval.h"
 
 static int
 job_compare(const void *a, const void *b)
@@ -55,7 +55,7 @@ mu_load_jobs_sample(struct mu_load_jobs *jobs, struct mu_load_counters *node)
     jobs->containment = mu_job_containment();
     if (!node->has_jobs) {
         jobs->count = 0;
-    } else if (elapsed_ms >= mu_load_pace_jobs_ms(jobs->count)) {
+    } else if (elapsed_ms >= mu_load_interval_jobs_ms(jobs->count)) {
         items_renew(jobs, elapsed_ms);
         jobs->at = node->at;
     }

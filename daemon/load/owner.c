@@ -35,7 +35,7 @@ environment_match(const struct mu_load_targets *targets, const char *directory, 
 
 /* Tells whether 'word' is in 'text' between two of 'separators', or the ends of the text. */
 static bool
-has_word(const char *text, const char *word, const char *separators)
+has_token(const char *text, const char *word, const char *separators)
 {
     for (const char *at = strstr(text, word); at; at = strstr(at + 1, word)) {
         if ((at == text || strchr(separators, at[-1])) && strchr(separators, at[strlen(word)])) {
@@ -55,7 +55,7 @@ unit_match(const struct mu_load_targets *targets, const char *directory, char *b
             (void)mu_cgroup_read(directory, "cgroup", buffer, BUFFER_SIZE);
             is_read = true;
         }
-        if (targets->items[i].unit && has_word(buffer, targets->items[i].unit, "/\n")) {
+        if (targets->items[i].unit && has_token(buffer, targets->items[i].unit, "/\n")) {
             return i;
         }
     }
@@ -99,7 +99,7 @@ command_match(const struct mu_load_targets *targets, const struct mu_load_suspec
         }
         if (!target->argument) {
             found = i;
-        } else if (has_word(buffer, target->argument, " =,")) {
+        } else if (has_token(buffer, target->argument, " =,")) {
             return i;
         }
     }

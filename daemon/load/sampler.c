@@ -7,7 +7,7 @@
 #include "daemon/load/host.h"
 #include "daemon/load/jobs.h"
 #include "daemon/load/usage.h"
-#include "load/pace.h"
+#include "load/interval.h"
 #include "load/report.h"
 #include "sys/clock.h"
 
@@ -17,7 +17,7 @@ struct resources {
     struct mu_arena arena;
     const struct mu_load_resource *items;
     uint32_t count;
-    struct mu_load_pace pace;
+    struct mu_load_interval pace;
     uint64_t targets_sum;      /* When the last measurement started. */
     struct mu_instant started; /* Of the last measurement. */
     bool is_running;
@@ -32,7 +32,7 @@ struct mu_load_sampler {
     struct mu_arena sent_arena;
     struct mu_load sent;
     struct mu_instant heartbeat_due;
-    struct mu_instant paid_until; /* See mu_load_pace_admit(). */
+    struct mu_instant paid_until; /* See mu_load_interval_admit_report(). */
     struct mu_load_usage *usage;
     struct resources resources;
     struct mu_load_jobs jobs;
@@ -43,8 +43,8 @@ static bool
 is_report_due(struct mu_load_sampler *sampler, const struct mu_load *load, struct mu_instant now)
 {
     return mu_instant_is_due(sampler->heartbeat_due, now) ||
-           (mu_load_is_news(&sampler->sent, load) &&
-            mu_load_pace_admit(&sampler->paid_until, now, sampler->context.policy.hold_ms,
+           (mu_load_has_changed(&sampler->sent, load) &&
+            mu_load_interval_admit_report(&sampler->paid_until, now, sampler->context.policy.hold_ms,
                                sampler->context.reporters_count));
 }
 
@@ -87,7 +87,7 @@ static void
 resources_sample(struct mu_load_sampler *sampler, struct mu_instant now)
 {
     struct resources *resources = &sampler->resources;
-    struct mu_load_pace pace = resources->pace;
+    struct mu_load_interval pace = resources->pace;
     int64_t elapsed_ms = now.ms - resources->started.ms;
     uint64_t sum = sampler->context.targets_sum;
     struct mu_load_targets targets;
@@ -102,12 +102,12 @@ resources_sample(struct mu_load_sampler *sampler, struct mu_instant now)
     pace.hold_ms = sampler->context.policy.hold_ms;
     pace.is_overloaded = mu_load_is_overloaded(&sampler->load);
     pace.is_changing |= sum != resources->targets_sum;
-    if (elapsed_ms < mu_load_pace_resources_ms(&pace)) {
+    if (elapsed_ms < mu_load_interval_resources_ms(&pace)) {
         return;
     }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     targets = sampler->config.targets(sampler->config.user, &arena);
-    if (mu_load_usage_start(sampler->usage, &targets, sum, mu_load_pace_smooth_ms(&pace))) {
+    if (mu_load_usage_start(sampler->usage, &targets, sum, mu_load_interval_smooth_ms(&pace))) {
         resources->is_running = true;
         resources->targets_sum = sum;
         resources->started = now;

@@ -117,10 +117,10 @@ mu_recording_step(struct mu_recording *recording, int64_t wall_ms)
 }
 
 void
-mu_recording_observe(struct mu_recording *recording, const struct mu_sight *sight)
+mu_recording_observe(struct mu_recording *recording, const struct mu_status_context *context)
 {
     if (recording) {
-        mu_recorder_observe(&recording->recorder, sight);
+        mu_recorder_observe(&recording->recorder, context);
     }
 }
 

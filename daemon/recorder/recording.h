@@ -6,7 +6,7 @@
  *
  * Invariant: no function but the last waits for the disk. All accept a null recording. */
 
-#include "show/sight.h"
+#include "show/status_context.h"
 #include "sys/loop.h"
 #include "sys/settings.h"
 
@@ -25,7 +25,7 @@ struct mu_recording *mu_recording_new(const struct mu_recording_config *config);
 
 /* As mu_recorder_step() and mu_recorder_observe(). */
 void mu_recording_step(struct mu_recording *recording, int64_t wall_ms);
-void mu_recording_observe(struct mu_recording *recording, const struct mu_sight *sight);
+void mu_recording_observe(struct mu_recording *recording, const struct mu_status_context *context);
 
 /* Returns the wall clock; see mu_recorder_adjust_time(). */
 int64_t mu_recording_read_clock(const struct mu_recording *recording);

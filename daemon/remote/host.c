@@ -55,7 +55,7 @@ host_exit(struct host *host, int exit_code)
 {
     mu_remoted_lease_finish(&host->lease);
     /* At the end of a shutdown, systemd would prolong the timeout of a watchdog that is free. */
-    if (exit_code != MU_REMOTED_EXIT_OK && mu_remoted_lease_is_watched(&host->lease)) {
+    if (exit_code != MU_REMOTED_EXIT_OK && mu_remoted_lease_is_watchdog_running(&host->lease)) {
         mu_log(MU_TRACE_ERROR, "self-fencing: waiting for the watchdog to reset this node");
         return;
     }
@@ -84,7 +84,7 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
         mu_remoted_listener_close(host->listener, effect->link.id);
         break;
     case MU_REMOTE_EFFECT_EXEC:
-        mu_exec_watchdog_set(host->exec, mu_remoted_lease_is_watched(&host->lease));
+        mu_exec_watchdog_set(host->exec, mu_remoted_lease_is_watchdog_running(&host->lease));
         mu_exec_start(host->exec, &effect->exec);
         break;
     case MU_REMOTE_EFFECT_KILL:
@@ -290,7 +290,7 @@ adapters_open(struct host *host, struct mu_errbuf *err)
     const struct mu_remoted_relay_config relay = {
         .loop = host->loop,
         .run_directory = settings->run_folder,
-        .is_awaited = mu_remoted_lease_recall(&host->lease, &memory) && memory.is_holding,
+        .is_awaited = mu_remoted_lease_restore(&host->lease, &memory) && memory.is_holding,
         .step = host_step,
         .user = host};
     int error = mu_remoted_listener_new(&listener, &host->listener, err);
@@ -312,12 +312,12 @@ server_boot(struct host *host)
     struct mu_remote_event event = {
         .type = MU_REMOTE_EVENT_BOOT,
         .boot = {.boot_id = host->boot_id,
-                 .incarnation = mu_startup_draw_incarnation(),
+                 .incarnation = mu_startup_generate_incarnation(),
                  .processors = mu_startup_count_processors(),
                  .release = PACKAGE_VERSION,
                  .cluster = host->binding.cluster,
                  .binding_path = host->binding.path,
-                 .memory = mu_remoted_lease_recall(&host->lease, &memory) ? &memory : NULL}};
+                 .memory = mu_remoted_lease_restore(&host->lease, &memory) ? &memory : NULL}};
     const char **moved = mu_startup_list_moved(host->exec, &event.boot.moved_count);
 
     event.boot.moved = moved;
@@ -364,7 +364,7 @@ mu_remoted_host_run(const struct mu_remoted_config *config)
     host.config = config;
     host.loop = mu_loop_new();
     error = host.loop ? lease_open(&host, &err) : -ENOMEM;
-    if (config->has_invalid_settings && (error || !mu_remoted_lease_is_watched(&host.lease))) {
+    if (config->has_invalid_settings && (error || !mu_remoted_lease_is_watchdog_running(&host.lease))) {
         return MU_REMOTED_EXIT_USAGE;
     }
     error = error ? error : adapters_open(&host, &err);

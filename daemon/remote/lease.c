@@ -119,7 +119,7 @@ mu_remoted_lease_open(struct mu_remoted_lease *lease, const struct mu_remoted_le
 
 /* The terms take the place of the guard's lease id. */
 bool
-mu_remoted_lease_recall(const struct mu_remoted_lease *lease, struct mu_remote_memory *ret_memory)
+mu_remoted_lease_restore(const struct mu_remoted_lease *lease, struct mu_remote_memory *ret_memory)
 {
     struct mu_guard_memory kept;
     bool is_known = mu_guardd_memory_get(lease->memory, &kept);
@@ -137,7 +137,7 @@ mu_remoted_lease_recall(const struct mu_remoted_lease *lease, struct mu_remote_m
 }
 
 static void
-remember(const struct mu_remoted_lease *lease, const struct mu_remote_memory *memory)
+state_save(const struct mu_remoted_lease *lease, const struct mu_remote_memory *memory)
 {
     const struct mu_guard_memory kept = {
         .lease_id = (uint64_t)memory->terms.lease_ms << 32 | (uint32_t)memory->terms.watchdog_ms,
@@ -152,7 +152,7 @@ reset(struct mu_remoted_lease *lease)
 {
     struct mu_remote_memory memory;
 
-    (void)mu_remoted_lease_recall(lease, &memory);
+    (void)mu_remoted_lease_restore(lease, &memory);
     mu_guardd_watchdog_reset(&lease->watchdog, MU_GUARD_REBOOT);
     lease->reset_due = mu_instant_after(mu_clock_now(), memory.terms.watchdog_ms + RESET_PAUSE_MS);
 }
@@ -164,7 +164,7 @@ mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_
     const char *fault = NULL;
 
     if (effect->type == MU_REMOTE_EFFECT_REMEMBER) {
-        remember(lease, &effect->memory);
+        state_save(lease, &effect->memory);
         return;
     }
     if (!lease->has_watchdog) {
@@ -172,7 +172,7 @@ mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_
                                 &(struct mu_guardd_choice){.config = lease->config.settings_path},
                                 &lease->memory->trail);
         mu_guardd_notes_read(&lease->notes, lease->config.state_directory);
-        mu_guardd_notes_begin(&lease->notes, lease->config.boot_id);
+        mu_guardd_notes_review_last_boot(&lease->notes, lease->config.boot_id);
         lease->has_watchdog = true;
     }
     if (effect->type == MU_REMOTE_EFFECT_WATCHDOG_OPEN) {
@@ -201,7 +201,7 @@ mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_
 }
 
 bool
-mu_remoted_lease_is_watched(const struct mu_remoted_lease *lease)
+mu_remoted_lease_is_watchdog_running(const struct mu_remoted_lease *lease)
 {
     return atomic_load(&lease->memory->trail.is_running) != 0;
 }

@@ -42,7 +42,7 @@ MU_NODISCARD int mu_remoted_lease_open(struct mu_remoted_lease *lease,
                                        struct mu_errbuf *err);
 
 /* Returns false if no process of this boot has remembered anything. */
-bool mu_remoted_lease_recall(const struct mu_remoted_lease *lease,
+bool mu_remoted_lease_restore(const struct mu_remoted_lease *lease,
                              struct mu_remote_memory *ret_memory);
 
 /* Performs REMEMBER, RESET or one of WATCHDOG_*. */
@@ -50,7 +50,7 @@ void mu_remoted_lease_perform(struct mu_remoted_lease *lease,
                               const struct mu_remote_effect *effect);
 
 /* Tells whether the watchdog resets the node if no process feeds it. */
-bool mu_remoted_lease_is_watched(const struct mu_remoted_lease *lease);
+bool mu_remoted_lease_is_watchdog_running(const struct mu_remoted_lease *lease);
 
 /* Waits briefly until a watchdog that was to be closed is stopped. */
 void mu_remoted_lease_finish(struct mu_remoted_lease *lease);

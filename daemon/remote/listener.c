@@ -111,7 +111,7 @@ on_warning(void *user)
 }
 
 static void
-stranger_warn(const struct peer *peer, enum mu_tls_fault fault)
+unauthenticated_peer_warn(const struct peer *peer, enum mu_tls_fault fault)
 {
     struct mu_remoted_listener *listener = peer->listener;
     struct mu_instant now = mu_clock_now();
@@ -145,7 +145,7 @@ on_failed(void *user, enum mu_tls_fault fault, int error)
                                                   : "closed by the peer"};
 
     if (link.id == 0) {
-        stranger_warn(peer, fault);
+        unauthenticated_peer_warn(peer, fault);
     }
     peer_free(peer);
     if (link.id != 0) {
@@ -154,7 +154,7 @@ on_failed(void *user, enum mu_tls_fault fault, int error)
 }
 
 static void
-stranger_evict(struct mu_remoted_listener *listener, const char *address)
+unauthenticated_peer_evict(struct mu_remoted_listener *listener, const char *address)
 {
     struct peer *oldest = NULL;
     struct peer *oldest_alike = NULL;
@@ -193,7 +193,7 @@ peer_add(struct mu_remoted_listener *listener, int fd, const char *address)
 
     mu_assert(peer);
     address += strncmp(address, mapped, strlen(mapped)) == 0 ? strlen(mapped) : 0;
-    stranger_evict(listener, address);
+    unauthenticated_peer_evict(listener, address);
     peer->listener = listener;
     (void)mu_text_format(peer->address, sizeof(peer->address), "%s", address);
     TAILQ_INSERT_TAIL(&listener->peers, peer, entry);

@@ -9,7 +9,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/api/ipc.h"
-#include "remote/ask.h"
+#include "remote/api_frame.h"
 #include "sys/clock.h"
 #include "sys/settings.h"
 #include "wire/writer.h"
@@ -45,7 +45,7 @@ struct mu_remoted_relay {
     struct mu_ipc *ipc;
     TAILQ_HEAD(, client) clients;
     bool is_connected;
-    struct mu_instant patience_end; /* Without an executor, requests wait until then. */
+    struct mu_instant wait_deadline; /* Without an executor, requests wait until then. */
     struct mu_loop_timer work;
     struct mu_arena arena;
     struct mu_writer answer; /* The chunks so far, on 'arena'. */
@@ -65,9 +65,9 @@ client_find(const struct mu_remoted_relay *relay, uint64_t id)
 }
 
 static void
-ask_send(const struct mu_remoted_relay *relay, const struct client *client, const char *request)
+request_forward(const struct mu_remoted_relay *relay, const struct client *client, const char *request)
 {
-    const struct mu_ask ask = {.is_gone = !request,
+    const struct mu_api_frame ask = {.is_gone = !request,
                                .is_root = client->credentials.uid == 0,
                                .may_change = client->credentials.may_change,
                                .is_job_only = client->credentials.is_job_only,
@@ -77,7 +77,7 @@ ask_send(const struct mu_remoted_relay *relay, const struct client *client, cons
     struct mu_arena arena;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    event.call.bytes = mu_ask_encode(&arena, &ask);
+    event.call.bytes = mu_api_frame_encode(&arena, &ask);
     relay->config.step(relay->config.user, &event);
     mu_arena_done(&arena);
 }
@@ -104,19 +104,19 @@ on_work(void *user)
             client_respond(relay, client, doubtful, strlen(doubtful));
         }
     }
-    if (!relay->is_connected && !mu_instant_is_due(relay->patience_end, mu_clock_now())) {
-        mu_loop_timer_arm(&relay->work, relay->patience_end);
+    if (!relay->is_connected && !mu_instant_is_due(relay->wait_deadline, mu_clock_now())) {
+        mu_loop_timer_arm(&relay->work, relay->wait_deadline);
         return;
     }
     TAILQ_FOREACH(client, &relay->clients, entry) {
         if (!relay->is_connected && client->request &&
-            mu_instant_is_due(relay->patience_end, mu_clock_now())) {
+            mu_instant_is_due(relay->wait_deadline, mu_clock_now())) {
             client_respond(relay, client, unconnected, strlen(unconnected));
         }
         if (relay->is_connected && client->sent == NOTHING &&
             (client->is_unknown || client->request)) {
             client->sent = client->is_unknown ? SUBSCRIPTION : REQUEST;
-            ask_send(relay, client, client->is_unknown ? subscription : client->request);
+            request_forward(relay, client, client->is_unknown ? subscription : client->request);
         }
     }
 }
@@ -144,7 +144,7 @@ on_request(void *context, uint64_t id, const struct mu_api_credentials *credenti
 }
 
 static void
-on_gone(void *context, uint64_t id)
+on_client_closed(void *context, uint64_t id)
 {
     struct mu_remoted_relay *relay = context;
     struct client *client = client_find(relay, id);
@@ -152,7 +152,7 @@ on_gone(void *context, uint64_t id)
     mu_assert(client);
     TAILQ_REMOVE(&relay->clients, client, entry);
     if (relay->is_connected) {
-        ask_send(relay, client, NULL);
+        request_forward(relay, client, NULL);
     }
     free(client->request);
     free(client);
@@ -190,13 +190,13 @@ void
 mu_remoted_relay_receive(struct mu_remoted_relay *relay, const struct mu_remote_call *call)
 {
     struct client *client = client_find(relay, call->number);
-    struct mu_ask_chunk chunk;
+    struct mu_api_frame_chunk chunk;
 
-    if (!mu_ask_decode_chunk(call->bytes, &chunk)) {
+    if (!mu_api_frame_decode_chunk(call->bytes, &chunk)) {
         return;
     }
     if (chunk.bytes.size == 0) {
-        if (chunk.is_event && chunk.is_last) { /* See mu_asks_disconnect(). */
+        if (chunk.is_event && chunk.is_last) { /* See mu_remote_clients_disconnect(). */
             mu_ipc_disconnect(relay->ipc, call->number,
                               "the connection host cannot build a response or an event; check "
                               "the load and the free memory of that node");
@@ -227,7 +227,7 @@ executor_change(struct mu_remoted_relay *relay, bool is_connected)
     }
     answer_drop(relay);
     relay->is_connected = is_connected;
-    relay->patience_end = mu_instant_after(mu_clock_now(), TAKEOVER_MS);
+    relay->wait_deadline = mu_instant_after(mu_clock_now(), TAKEOVER_MS);
     mu_loop_timer_arm(&relay->work, mu_clock_now());
 }
 
@@ -256,7 +256,7 @@ mu_remoted_relay_new(const struct mu_remoted_relay_config *config,
     mu_assert(relay);
     *relay = (struct mu_remoted_relay){
         .config = *config,
-        .patience_end = mu_instant_after(mu_clock_now(), config->is_awaited ? TAKEOVER_MS : 0)};
+        .wait_deadline = mu_instant_after(mu_clock_now(), config->is_awaited ? TAKEOVER_MS : 0)};
     TAILQ_INIT(&relay->clients);
     mu_loop_timer_init(&relay->work, config->loop, on_work, relay);
     answer_drop(relay);
@@ -264,7 +264,7 @@ mu_remoted_relay_new(const struct mu_remoted_relay_config *config,
     error = mu_ipc_new(config->loop, path,
                        &(struct mu_ipc_handler){.context = relay,
                                                 .request = on_request,
-                                                .gone = on_gone},
+                                                .gone = on_client_closed},
                        &relay->ipc, err);
     if (error) {
         free(relay);

@@ -26,8 +26,8 @@ enum {
                              again, nobody is told again. */
     WAIT_CHECK_MS = 5000, /* While the node cannot start the cluster. */
     JOB_CHECK_MS = 1000,
-    BOOK_SLACK = 1 << 20, /* Bytes of dead rows before they are swept out. */
-    BOOK_SIZE_MAX = 64 << 20,
+    QUEUE_SLACK = 1 << 20, /* Bytes of dead rows before they are swept out. */
+    QUEUE_SIZE_MAX = 64 << 20,
 };
 #define ARENA_SIZE_MAX ((size_t)1 << 30)
 
@@ -37,7 +37,7 @@ static const char user_name_else[] = "nobody";
 /* ---- The book on file ------------------------------------------------------ */
 
 static bool
-book_path(const struct mu_alerts *alerts, char path[MU_ALERTS_PATH_SIZE],
+queue_path(const struct mu_alerts *alerts, char path[MU_ALERTS_PATH_SIZE],
           const char *suffix)
 {
     return mu_text_format(path, MU_ALERTS_PATH_SIZE, "%s/.book%s", alerts->folder,
@@ -45,12 +45,12 @@ book_path(const struct mu_alerts *alerts, char path[MU_ALERTS_PATH_SIZE],
 }
 
 static int
-book_write(const struct mu_alerts *alerts, struct mu_span bytes)
+queue_write(const struct mu_alerts *alerts, struct mu_span bytes)
 {
     char path[MU_ALERTS_PATH_SIZE];
     char next[MU_ALERTS_PATH_SIZE];
 
-    if (!book_path(alerts, path, "") || !book_path(alerts, next, ".new")) {
+    if (!queue_path(alerts, path, "") || !queue_path(alerts, next, ".new")) {
         return -ENAMETOOLONG;
     }
     return mu_atomic_file_replace(
@@ -60,16 +60,16 @@ book_write(const struct mu_alerts *alerts, struct mu_span bytes)
 }
 
 static void
-book_read(struct mu_alerts *alerts)
+queue_read(struct mu_alerts *alerts)
 {
     char path[MU_ALERTS_PATH_SIZE];
     struct mu_arena arena;
     struct mu_span content;
 
-    mu_arena_init(&arena, 2 * (size_t)BOOK_SIZE_MAX);
-    if (book_path(alerts, path, "") &&
-        mu_file_load(AT_FDCWD, path, BOOK_SIZE_MAX, &arena, &content) == 0 &&
-        mu_alert_queue_decode(&alerts->book, content) < 0) {
+    mu_arena_init(&arena, 2 * (size_t)QUEUE_SIZE_MAX);
+    if (queue_path(alerts, path, "") &&
+        mu_file_load(AT_FDCWD, path, QUEUE_SIZE_MAX, &arena, &content) == 0 &&
+        mu_alert_queue_decode(&alerts->queue, content) < 0) {
         mu_log(MU_TRACE_WARNING,
                "cannot load the alert queue \"%s\"; starting with an empty "
                "queue, so some alerts might be lost",
@@ -87,14 +87,14 @@ mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE])
 
 /* Keeps the book; only then may the records of what has ended go. */
 static void
-book_keep(struct mu_alerts *alerts)
+queue_save(struct mu_alerts *alerts)
 {
     struct mu_span bytes;
     int rc;
 
     mu_arena_reset(&alerts->scratch);
-    bytes = mu_alert_queue_encode(&alerts->book, &alerts->scratch);
-    rc = book_write(alerts, bytes);
+    bytes = mu_alert_queue_encode(&alerts->queue, &alerts->scratch);
+    rc = queue_write(alerts, bytes);
     if (rc < 0) {
         mu_log(MU_TRACE_ERROR,
                "cannot save the alert queue in \"%s\": %s; alerts are still "
@@ -109,14 +109,14 @@ book_keep(struct mu_alerts *alerts)
         mu_exec_record_remove(alerts->folder, marker);
     }
     alerts->ended_count = 0;
-    if (alerts->arena.used > 4 * bytes.size + BOOK_SLACK) {
-        rc = mu_alert_queue_decode(&alerts->book, bytes);
+    if (alerts->arena.used > 4 * bytes.size + QUEUE_SLACK) {
+        rc = mu_alert_queue_decode(&alerts->queue, bytes);
         mu_assert(rc == 0);
     }
 }
 
 static void
-keep_at(struct mu_alerts *alerts, struct mu_instant at)
+save_schedule(struct mu_alerts *alerts, struct mu_instant at)
 {
     if (at.ms < alerts->keep.deadline.ms) {
         mu_loop_timer_arm(&alerts->keep, at);
@@ -124,32 +124,32 @@ keep_at(struct mu_alerts *alerts, struct mu_instant at)
 }
 
 void
-mu_alerts_keep_soon(struct mu_alerts *alerts)
+mu_alerts_schedule_save(struct mu_alerts *alerts)
 {
     struct mu_instant now = mu_clock_now();
     struct mu_instant next = mu_instant_after(alerts->kept, KEEP_PAUSE_MS);
 
-    keep_at(alerts, next.ms > now.ms ? next : now);
+    save_schedule(alerts, next.ms > now.ms ? next : now);
 }
 
 /* After events have been looked at: somebody is to hear of them, or nobody is. */
 static void
-keep_seen(struct mu_alerts *alerts, bool is_for_people)
+save_after_scan(struct mu_alerts *alerts, bool has_recipients)
 {
-    if (is_for_people) {
-        mu_alerts_keep_soon(alerts);
+    if (has_recipients) {
+        mu_alerts_schedule_save(alerts);
     } else {
-        keep_at(alerts, mu_instant_after(mu_clock_now(), SEEN_DELAY_MS));
+        save_schedule(alerts, mu_instant_after(mu_clock_now(), SEEN_DELAY_MS));
     }
 }
 
 static void
-on_keep(void *user)
+on_save_timer(void *user)
 {
     struct mu_alerts *alerts = user;
 
     alerts->kept = mu_clock_now();
-    book_keep(alerts);
+    queue_save(alerts);
     mu_alerts_start(alerts);
 }
 
@@ -182,8 +182,8 @@ mu_alerts_new(const struct mu_alerts_config *config,
     alerts->config = *config;
     mu_arena_init(&alerts->arena, ARENA_SIZE_MAX);
     mu_arena_init(&alerts->scratch, ARENA_SIZE_MAX);
-    mu_alert_queue_init(&alerts->book, &alerts->arena);
-    mu_loop_timer_init(&alerts->keep, config->loop, on_keep, alerts);
+    mu_alert_queue_init(&alerts->queue, &alerts->arena);
+    mu_loop_timer_init(&alerts->keep, config->loop, on_save_timer, alerts);
     if (!mu_text_format(alerts->folder, sizeof(alerts->folder), "%s/alerts",
                         config->exec->run_folder) ||
         (mkdir(alerts->folder, 0700) < 0 && errno != EEXIST)) {
@@ -197,10 +197,10 @@ mu_alerts_new(const struct mu_alerts_config *config,
     if (geteuid() == 0 && !user_find(alerts, user_name)) {
         (void)user_find(alerts, user_name_else);
     }
-    book_read(alerts);
+    queue_read(alerts);
     mu_alerts_recover(alerts);
-    if (alerts->book.runs_count > 0) {
-        mu_alerts_keep_soon(alerts);
+    if (alerts->queue.runs_count > 0) {
+        mu_alerts_schedule_save(alerts);
     }
     *ret_alerts = alerts;
     return 0;
@@ -212,13 +212,13 @@ mu_alerts_free(struct mu_alerts *alerts)
     if (!alerts) {
         return;
     }
-    if (alerts->book.seen.has_looked) {
+    if (alerts->queue.seen.has_scanned) {
         alerts->test.left = 0;
-        book_keep(alerts);
+        queue_save(alerts);
         mu_alerts_start(alerts);
-        book_keep(alerts);
+        queue_save(alerts);
     }
-    mu_alerts_forget(alerts);
+    mu_alerts_detach_processes(alerts);
     mu_loop_timer_disarm(&alerts->keep);
     mu_arena_done(&alerts->arena);
     mu_arena_done(&alerts->scratch);
@@ -228,59 +228,59 @@ mu_alerts_free(struct mu_alerts *alerts)
 
 /* ---- Events ---------------------------------------------------------------------- */
 
-static struct mu_alert_moment
-moment_make(const struct mu_core *core, const struct mu_zone *zone)
+static struct mu_alert_context
+context_make(const struct mu_core *core, const struct mu_zone *zone)
 {
-    return (struct mu_alert_moment){.node_id = mu_core_get_node_id(core),
+    return (struct mu_alert_context){.node_id = mu_core_get_node_id(core),
                                     .wall_ms = mu_clock_wall_ms(),
                                     .zone = zone,
                                     .now = mu_clock_now()};
 }
 
 static void
-lost_tell(struct mu_alerts *alerts, uint32_t lost)
+overflow_log(struct mu_alerts *alerts, uint32_t lost)
 {
-    if (lost > 0 && !alerts->is_lost_told) {
+    if (lost > 0 && !alerts->is_overflow_logged) {
         mu_log(MU_TRACE_ERROR,
                "the alert queue is full (%d alerts); dropping new alerts until "
                "the alert agents catch up",
                MU_ALERT_RUNS_MAX);
     }
-    alerts->is_lost_told = lost > 0;
+    alerts->is_overflow_logged = lost > 0;
 }
 
 struct mu_instant
 mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
-                  const struct mu_zone *zone, const struct mu_alert_stand *stand)
+                  const struct mu_zone *zone, const struct mu_alert_health *health)
 {
-    const struct mu_alert_moment moment = moment_make(core, zone);
-    uint32_t before = alerts->book.runs_count;
+    const struct mu_alert_context moment = context_make(core, zone);
+    uint32_t before = alerts->queue.runs_count;
 
     mu_arena_reset(&alerts->scratch);
-    lost_tell(alerts, mu_alert_queue_compare(&alerts->book, mu_core_get_state(core),
-                                             stand, &moment, &alerts->scratch));
-    keep_seen(alerts, alerts->book.runs_count > before);
-    return mu_instant_min(mu_alert_next(&alerts->book.seen),
-                          mu_alert_incident_next(&alerts->book.incidents, moment.now));
+    overflow_log(alerts, mu_alert_queue_compare(&alerts->queue, mu_core_get_state(core),
+                                             health, &moment, &alerts->scratch));
+    save_after_scan(alerts, alerts->queue.runs_count > before);
+    return mu_instant_min(mu_alert_next(&alerts->queue.seen),
+                          mu_alert_incident_next(&alerts->queue.incidents, moment.now));
 }
 
 struct mu_instant
 mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
                      const struct mu_zone *zone)
 {
-    const struct mu_alert_moment moment = moment_make(core, zone);
+    const struct mu_alert_context moment = context_make(core, zone);
     const struct mu_state *state = mu_core_get_state(core);
-    uint32_t before = alerts->book.runs_count;
+    uint32_t before = alerts->queue.runs_count;
     bool is_changed = false;
 
     if (mu_core_get_phase(core) != MU_CORE_ACTIVE) {
         return MU_INSTANT_NEVER;
     }
     mu_arena_reset(&alerts->scratch);
-    lost_tell(alerts,
-              mu_alert_queue_jobs(&alerts->book, state, &moment, &alerts->scratch, &is_changed));
+    overflow_log(alerts,
+              mu_alert_queue_jobs(&alerts->queue, state, &moment, &alerts->scratch, &is_changed));
     if (is_changed) {
-        keep_seen(alerts, alerts->book.runs_count > before);
+        save_after_scan(alerts, alerts->queue.runs_count > before);
     }
     return state->config && state->config->alerts_count > 0
                ? mu_instant_after(moment.now, JOB_CHECK_MS)
@@ -291,27 +291,27 @@ struct mu_instant
 mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
                const struct mu_zone *zone)
 {
-    const struct mu_alert_moment moment = moment_make(core, zone);
+    const struct mu_alert_context moment = context_make(core, zone);
     const struct mu_state *state = mu_core_get_state(core);
-    uint32_t before = alerts->book.runs_count;
+    uint32_t before = alerts->queue.runs_count;
 
     if (!state->config || state->config->alerts_count == 0) {
         return MU_INSTANT_NEVER;
     }
     mu_arena_reset(&alerts->scratch);
-    lost_tell(alerts, mu_alert_queue_wait(&alerts->book, state,
+    overflow_log(alerts, mu_alert_queue_wait(&alerts->queue, state,
                                           mu_core_list_awaited(core, &alerts->scratch),
                                           &moment, &alerts->scratch));
-    keep_seen(alerts, alerts->book.runs_count > before);
+    save_after_scan(alerts, alerts->queue.runs_count > before);
     return mu_instant_after(moment.now, WAIT_CHECK_MS);
 }
 
 struct mu_instant
-mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
+mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
                const struct mu_zone *zone)
 {
-    const struct mu_alert_moment moment = moment_make(core, zone);
-    uint32_t before = alerts->book.runs_count;
+    const struct mu_alert_context moment = context_make(core, zone);
+    uint32_t before = alerts->queue.runs_count;
     bool is_changed = false;
     uint32_t lost;
 
@@ -319,32 +319,32 @@ mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
         return MU_INSTANT_NEVER; /* What we have is old, or not the cluster's. */
     }
     mu_arena_reset(&alerts->scratch);
-    lost = mu_alert_queue_look(&alerts->book, mu_core_get_state(core), &moment,
+    lost = mu_alert_queue_add_events(&alerts->queue, mu_core_get_state(core), &moment,
                                &alerts->scratch, &is_changed);
-    lost_tell(alerts, lost);
+    overflow_log(alerts, lost);
     if (is_changed) {
-        keep_seen(alerts, alerts->book.runs_count > before);
+        save_after_scan(alerts, alerts->queue.runs_count > before);
     }
-    return mu_alert_incident_next(&alerts->book.incidents, moment.now);
+    return mu_alert_incident_next(&alerts->queue.incidents, moment.now);
 }
 
 uint32_t
 mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core,
                const struct mu_zone *zone, const char *id, uint64_t test)
 {
-    const struct mu_alert_moment moment = moment_make(core, zone);
-    uint64_t before = alerts->book.next_number;
+    const struct mu_alert_context moment = context_make(core, zone);
+    uint64_t before = alerts->queue.next_number;
     uint32_t count;
 
     mu_arena_reset(&alerts->scratch);
-    count = mu_alert_queue_test(&alerts->book, mu_core_get_state(core), id,
+    count = mu_alert_queue_test(&alerts->queue, mu_core_get_state(core), id,
                                 &moment, &alerts->scratch);
     if (count > 0) {
         alerts->test = (struct mu_alerts_trial){.id = test,
                                      .first = before + 1,
-                                     .last = alerts->book.next_number,
+                                     .last = alerts->queue.next_number,
                                      .left = count};
-        mu_alerts_keep_soon(alerts);
+        mu_alerts_schedule_save(alerts);
     }
     return count;
 }

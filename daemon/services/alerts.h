@@ -51,13 +51,13 @@ MU_NODISCARD int mu_alerts_new(const struct mu_alerts_config *config,
 
 /* The state of 'core' has changed; programs run soon after. Returns the time by which
  * mu_alerts_compare() must be called. */
-struct mu_instant mu_alerts_look(struct mu_alerts *alerts, const struct mu_core *core,
+struct mu_instant mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
                                  const struct mu_zone *zone);
 
 /* So it stands. Returns when to say so again though nothing changes. */
 struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
                                     const struct mu_zone *zone,
-                                    const struct mu_alert_stand *stand);
+                                    const struct mu_alert_health *health);
 
 /* Reports failed jobs and overdue schedules. Returns when to call it again. */
 struct mu_instant mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,

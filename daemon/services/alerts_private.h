@@ -28,7 +28,7 @@ struct mu_alerts {
     struct mu_alerts_config config;
     struct mu_arena arena; /* Of the book. */
     struct mu_arena scratch;
-    struct mu_alert_queue book;
+    struct mu_alert_queue queue;
     struct mu_loop_timer keep;
     struct mu_instant kept; /* When it was kept last. */
     struct mu_alerts_process *processes;
@@ -38,7 +38,7 @@ struct mu_alerts {
     uint32_t ended_count;
     uint32_t ended_capacity;
     struct mu_alerts_trial test; /* The newest; one at a time. */
-    bool is_lost_told;
+    bool is_overflow_logged;
     bool has_user;
     struct mu_spawn_user user;
     char home[MU_ALERTS_PATH_SIZE];
@@ -50,7 +50,7 @@ struct mu_alerts {
 void mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE]);
 
 /* Keeps the book, at once if it was not kept a moment ago, and starts what waits. */
-void mu_alerts_keep_soon(struct mu_alerts *alerts);
+void mu_alerts_schedule_save(struct mu_alerts *alerts);
 
 /* Starts the programs whose turn it is; their calls must be in the book on file. */
 void mu_alerts_start(struct mu_alerts *alerts);
@@ -59,6 +59,6 @@ void mu_alerts_start(struct mu_alerts *alerts);
 void mu_alerts_recover(struct mu_alerts *alerts);
 
 /* Forgets all programs; they run on. */
-void mu_alerts_forget(struct mu_alerts *alerts);
+void mu_alerts_detach_processes(struct mu_alerts *alerts);
 
 #endif /* MU_DAEMON_SERVICES_ALERTS_PRIVATE_H */

@@ -29,7 +29,7 @@ struct mu_alerts_process {
     uint64_t test;                /* 0: a real event. */
     char *recipient;              /* On the heap, like 'path'. */
     char *path;
-    struct mu_instant begun;
+    struct mu_instant started;
     struct mu_loop_timer timer; /* The deadline. */
     struct mu_exec_process agent;
 };
@@ -37,7 +37,7 @@ struct mu_alerts_process {
 /* ---- The end of a program --------------------------------------------------- */
 
 static void
-test_tell(struct mu_alerts *alerts, const struct mu_alerts_result *result,
+test_result_report(struct mu_alerts *alerts, const struct mu_alerts_result *result,
           uint64_t number)
 {
     struct mu_alerts_trial *test = &alerts->test;
@@ -63,8 +63,8 @@ run_end(struct mu_alerts *alerts, uint64_t number,
                     *result->recipient ? " to " : "", result->recipient,
                     result->path, result->fault);
     }
-    test_tell(alerts, result, number);
-    mu_alert_queue_remove(&alerts->book, number);
+    test_result_report(alerts, result, number);
+    mu_alert_queue_remove(&alerts->queue, number);
     if (alerts->ended_count == alerts->ended_capacity) {
         uint32_t capacity = alerts->ended_capacity * 2 + 16;
         uint64_t *grown =
@@ -75,7 +75,7 @@ run_end(struct mu_alerts *alerts, uint64_t number,
         alerts->ended_capacity = capacity;
     }
     alerts->ended[alerts->ended_count++] = number;
-    mu_alerts_keep_soon(alerts);
+    mu_alerts_schedule_save(alerts);
 }
 
 /* Of one that is in no list any more. */
@@ -102,7 +102,7 @@ process_end(struct mu_alerts_process *process, const char *fault)
         .recipient = process->recipient,
         .path = process->path,
         .fault = fault,
-        .ms = mu_clock_now().ms - process->begun.ms};
+        .ms = mu_clock_now().ms - process->started.ms};
 
     run_end(alerts, process->number, &result);
     while (*at != process) {
@@ -155,7 +155,7 @@ process_new(struct mu_alerts *alerts, const struct mu_alert_run *run)
     process->alerts = alerts;
     process->number = run->number;
     mu_exec_process_init(&process->agent, alerts->config.loop, on_agent_exit, process);
-    process->begun = mu_clock_now();
+    process->started = mu_clock_now();
     process->recipient = strdup(run->recipient);
     process->path = strdup(run->path);
     mu_assert(process->recipient && process->path);
@@ -164,7 +164,7 @@ process_new(struct mu_alerts *alerts, const struct mu_alert_run *run)
                    "%s", run->alert);
     mu_text_format(process->record.op_name, sizeof(process->record.op_name),
                    "alert");
-    process->record.deadline = mu_instant_after(process->begun, run->timeout_ms);
+    process->record.deadline = mu_instant_after(process->started, run->timeout_ms);
     mu_loop_timer_init(&process->timer, alerts->config.loop, on_timer, process);
     process->next = alerts->processes;
     alerts->processes = process;
@@ -231,7 +231,7 @@ run_start(struct mu_alerts *alerts, const struct mu_alert_run *run)
 
 /* Whether a run has not begun and its alert may have one more. */
 static bool
-is_its_turn(const struct mu_alerts *alerts, const struct mu_alert_run *run)
+may_start_run(const struct mu_alerts *alerts, const struct mu_alert_run *run)
 {
     uint32_t count = 0;
 
@@ -249,16 +249,16 @@ mu_alerts_start(struct mu_alerts *alerts)
 {
     uint32_t i = 0;
 
-    while (i < alerts->book.runs_count &&
+    while (i < alerts->queue.runs_count &&
            alerts->processes_count < RUNNING_MAX) {
-        const struct mu_alert_run *run = &alerts->book.runs[i];
+        const struct mu_alert_run *run = &alerts->queue.runs[i];
         uint64_t number = run->number;
 
-        if (is_its_turn(alerts, run)) {
+        if (may_start_run(alerts, run)) {
             run_start(alerts, run);
         }
         /* One that could not be started is no longer there. */
-        i += i < alerts->book.runs_count && alerts->book.runs[i].number == number;
+        i += i < alerts->queue.runs_count && alerts->queue.runs[i].number == number;
     }
 }
 
@@ -290,11 +290,11 @@ mu_alerts_recover(struct mu_alerts *alerts)
     for (int i = 0; i < count; i++) {
         const struct mu_alert_run *run = NULL;
 
-        for (uint32_t k = 0; k < alerts->book.runs_count && !run; k++) {
+        for (uint32_t k = 0; k < alerts->queue.runs_count && !run; k++) {
             char marker[MU_EXEC_MARKER_SIZE];
 
-            mu_alerts_marker(alerts->book.runs[k].number, marker);
-            run = strcmp(marker, records[i].marker) == 0 ? &alerts->book.runs[k]
+            mu_alerts_marker(alerts->queue.runs[k].number, marker);
+            run = strcmp(marker, records[i].marker) == 0 ? &alerts->queue.runs[k]
                                                          : NULL;
         }
         if (!run) {
@@ -307,7 +307,7 @@ mu_alerts_recover(struct mu_alerts *alerts)
 }
 
 void
-mu_alerts_forget(struct mu_alerts *alerts)
+mu_alerts_detach_processes(struct mu_alerts *alerts)
 {
     while (alerts->processes) {
         struct mu_alerts_process *process = alerts->processes;

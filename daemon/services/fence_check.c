@@ -30,8 +30,8 @@ struct mu_fence_checks {
 };
 
 /* One device and one node. */
-struct question {
-    struct question *next;
+struct device_request {
+    struct device_request *next;
     struct check *check;
     json_t *way; /* Borrowed. */
 };
@@ -44,12 +44,12 @@ struct check {
     uint64_t request;
     json_t *ways;
     json_t *hints; /* By node without a device: the remedy. */
-    struct question *questions;
+    struct device_request *questions;
     uint32_t waiting; /* For so many answers. */
 };
 
 /* Where a survey looks while it begins. */
-struct sight {
+struct check_input {
     const struct mu_state *state;
     uint32_t node_id; /* Ours. */
     struct mu_arena *arena;
@@ -80,7 +80,7 @@ static void
 check_free(struct check *check)
 {
     while (check->questions) {
-        struct question *question = check->questions;
+        struct device_request *question = check->questions;
 
         check->questions = question->next;
         free(question);
@@ -135,7 +135,7 @@ check_settle(struct check *check)
 static void
 on_answer(void *user, const struct mu_exec_result *result)
 {
-    struct question *question = user;
+    struct device_request *question = user;
     struct check *check = question->check;
     const char *state = "failed";
 
@@ -160,18 +160,18 @@ on_answer(void *user, const struct mu_exec_result *result)
 }
 
 static void
-way_ask(struct check *check, const struct sight *sight,
+device_query(struct check *check, const struct check_input *check_input,
         const struct mu_state_node *target, const struct mu_fence_way *way)
 {
-    const struct mu_state *state = sight->state;
+    const struct mu_state *state = check_input->state;
     const struct mu_config_resource *device =
         &state->config->resources[way->device];
     const struct mu_params_context context = {
         .config = state->config,
         .resource = way->device,
-        .node = mu_state_node_status(state, sight->node_id, sight->arena),
+        .node = mu_state_node_status(state, check_input->node_id, check_input->arena),
         .now_ms = state->wall_ms};
-    struct question *question;
+    struct device_request *question;
     struct mu_params params;
     json_t *row =
         json_pack("{s:s, s:s, s:i, s:s}", "node", target->name, "device",
@@ -179,14 +179,14 @@ way_ask(struct check *check, const struct sight *sight,
 
     mu_assert(row);
     (void)json_array_append_new(check->ways, row);
-    if (way->executor_id != sight->node_id) {
+    if (way->executor_id != check_input->node_id) {
         return; /* Nobody may run it; somebody has to say so. */
     }
-    mu_params_resolve(sight->arena, &context, "monitor", 0, &params);
+    mu_params_resolve(check_input->arena, &context, "monitor", 0, &params);
     question = calloc(1, sizeof(*question));
     mu_assert(question);
     *question =
-        (struct question){.next = check->questions, .check = check, .way = row};
+        (struct device_request){.next = check->questions, .check = check, .way = row};
     check->questions = question;
     check->waiting++;
     mu_exec_ask(check->checks->exec,
@@ -203,29 +203,29 @@ way_ask(struct check *check, const struct sight *sight,
 }
 
 static void
-way_check(struct check *check, const struct sight *sight,
+method_check(struct check *check, const struct check_input *check_input,
           const struct mu_state_node *target, const struct mu_fence_way *way)
 {
     const struct mu_config_resource *device =
         way->device == MU_CONFIG_NONE ? NULL
-                                      : &sight->state->config->resources[way->device];
+                                      : &check_input->state->config->resources[way->device];
     json_t *row;
 
     /* Beside a running sbd, the real agent does the fencing. A built-in agent is never asked,
      * because it also answers while self-fencing is off. */
     if (device && !mu_agent_lease_is_builtin(device->type)) {
-        way_ask(check, sight, target, way);
+        device_query(check, check_input, target, way);
         return;
     }
     row = json_pack("{s:s, s:s, s:i}", "node", target->name, "device",
                     device ? device->id : MU_LEASE_DEVICE, "level", (int)way->level);
     mu_assert(row);
-    mu_fence_lease_check(row, sight->state);
+    mu_fence_lease_check(row, check_input->state);
     (void)json_array_append_new(check->ways, row);
 }
 
 static void
-hint_add(struct check *check, const struct sight *sight, const char *target)
+hint_add(struct check *check, const struct check_input *check_input, const char *target)
 {
     static const char *const remedies[] = {
         [MU_DEVICE_NONE] = "set the property self-fencing=true, or configure or enable a "
@@ -234,24 +234,24 @@ hint_add(struct check *check, const struct sight *sight, const char *target)
         [MU_DEVICE_KNOWS] = "correct the node's fencing levels; run "
                             "\"muster configure edit fencing_topology\"",
     };
-    const struct mu_params_context context = {.config = sight->state->config,
-                                              .now_ms = sight->state->wall_ms};
-    const char *hint = mu_device_near_miss(sight->arena, &context, target);
+    const struct mu_params_context context = {.config = check_input->state->config,
+                                              .now_ms = check_input->state->wall_ms};
+    const char *hint = mu_device_near_miss(check_input->arena, &context, target);
 
     if (!hint) {
-        hint = remedies[mu_device_cover(sight->arena, &context, target)];
+        hint = remedies[mu_device_cover(check_input->arena, &context, target)];
     }
     (void)json_object_set_new(check->hints, target, json_string(hint));
 }
 
 void
-mu_fence_checks_begin(struct mu_fence_checks *checks,
+mu_fence_checks_start(struct mu_fence_checks *checks,
                       const struct mu_state *state, uint32_t node_id,
                       const struct mu_effect_node_query *survey)
 {
     struct check *check = calloc(1, sizeof(*check));
     struct mu_arena arena;
-    const struct sight sight = {state, node_id, &arena};
+    const struct check_input check_input = {state, node_id, &arena};
 
     mu_assert(check);
     check->checks = checks;
@@ -269,13 +269,13 @@ mu_fence_checks_begin(struct mu_fence_checks *checks,
             mu_fence_ways(state, state->nodes[i].id, &arena, &ways);
 
         if (count == 0) {
-            hint_add(check, &sight, state->nodes[i].name);
+            hint_add(check, &check_input, state->nodes[i].name);
         }
         for (uint32_t k = 0; k < count; k++) {
             if (ways[k].executor_id == node_id ||
                 (ways[k].executor_id == 0 && state->members_count > 0 &&
                  state->members[0].node_id == node_id)) {
-                way_check(check, &sight, &state->nodes[i], &ways[k]);
+                method_check(check, &check_input, &state->nodes[i], &ways[k]);
             }
         }
         mu_arena_reset(&arena);

@@ -26,7 +26,7 @@ struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec,
                                             void *user);
 
 /* Begins to ask; the answer comes later, once, from the loop. */
-void mu_fence_checks_begin(struct mu_fence_checks *checks,
+void mu_fence_checks_start(struct mu_fence_checks *checks,
                            const struct mu_state *state, uint32_t node_id,
                            const struct mu_effect_node_query *survey);
 

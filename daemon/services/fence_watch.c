@@ -64,7 +64,7 @@ mu_fence_watch_free(struct mu_fence_watch *watch)
 void
 mu_fence_watch_changed(struct mu_fence_watch *watch)
 {
-    struct mu_instant soon = mu_fence_schedule_soon(&watch->schedule, mu_clock_now());
+    struct mu_instant soon = mu_fence_schedule_due_after_change(&watch->schedule, mu_clock_now());
 
     if (watch->timer.deadline.ms > soon.ms) {
         mu_loop_timer_arm(&watch->timer, soon);
@@ -72,7 +72,7 @@ mu_fence_watch_changed(struct mu_fence_watch *watch)
 }
 
 void
-mu_fence_watch_asked(struct mu_fence_watch *watch)
+mu_fence_watch_note_query(struct mu_fence_watch *watch)
 {
     watch->schedule.checked = mu_clock_now();
 }
@@ -99,7 +99,7 @@ absent_mark(const struct mu_fence_watch *watch, json_t *ways)
 static bool
 has_fault(const struct mu_fence_watch *watch)
 {
-    json_t *nodes = mu_fence_watch_judge(watch);
+    json_t *nodes = mu_fence_watch_evaluate(watch);
     bool is_found = false;
 
     for (size_t i = 0; i < json_array_size(nodes); i++) {
@@ -113,7 +113,7 @@ has_fault(const struct mu_fence_watch *watch)
 }
 
 void
-mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
+mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node,
                     const char *facts)
 {
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);
@@ -140,7 +140,7 @@ leases_refresh(json_t *facts, const struct mu_state *state)
 }
 
 json_t *
-mu_fence_watch_judge(const struct mu_fence_watch *watch)
+mu_fence_watch_evaluate(const struct mu_fence_watch *watch)
 {
     const struct mu_core *core = watch->config.core(watch->config.user);
     const struct mu_state *state = core ? mu_core_get_state(core) : NULL;
@@ -159,7 +159,7 @@ mu_fence_watch_judge(const struct mu_fence_watch *watch)
                       is_member ? json_object_get(watch->answers, node->name)
                                 : NULL));
     }
-    nodes = mu_fence_answers_judge(machines);
+    nodes = mu_fence_answers_evaluate(machines);
     json_decref(machines);
     return nodes;
 }

@@ -37,14 +37,14 @@ void mu_fence_watch_free(struct mu_fence_watch *watch);
 void mu_fence_watch_changed(struct mu_fence_watch *watch);
 
 /* Somebody has all devices asked. */
-void mu_fence_watch_asked(struct mu_fence_watch *watch);
+void mu_fence_watch_note_query(struct mu_fence_watch *watch);
 
 /* 'node' has answered with 'facts', JSON as the other daemon made it. */
-void mu_fence_watch_hear(struct mu_fence_watch *watch, const char *node,
+void mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node,
                          const char *facts);
 
 /* Returns what the answers of the present members mean, as
- * mu_fence_answers_judge() does; a new reference. */
-json_t *mu_fence_watch_judge(const struct mu_fence_watch *watch);
+ * mu_fence_answers_evaluate() does; a new reference. */
+json_t *mu_fence_watch_evaluate(const struct mu_fence_watch *watch);
 
 #endif /* MU_DAEMON_SERVICES_FENCE_WATCH_H */

@@ -42,8 +42,8 @@ struct mu_guard_link {
     struct mu_loop_timer retry;
     struct mu_loop_timer poll;
     int64_t retry_ms;
-    int told_error; /* These two as in the newest GUARD_LINK event. */
-    bool told_bound;
+    int reported_error; /* These two as in the newest GUARD_LINK event. */
+    bool reported_bound;
     bool is_started;
     bool was_on;
 
@@ -62,7 +62,7 @@ struct mu_guard_link {
 /* ---- The site ---- */
 
 static void
-site_tell(struct mu_guard_link *link)
+site_event_send(struct mu_guard_link *link)
 {
     struct mu_site site;
 
@@ -95,7 +95,7 @@ mu_guard_link_take_site(struct mu_guard_link *link, const struct mu_site *site)
     mu_arena_reset(&link->site_arena);
     link->site = mu_site_copy(&link->site_arena, site);
     sbd_read(link);
-    site_tell(link);
+    site_event_send(link);
 }
 
 /* ---- The connection ---- */
@@ -157,17 +157,17 @@ socket_connect(const struct mu_guard_link *link)
 
 /* 'error' is 0 for a new connection. */
 static void
-link_tell(struct mu_guard_link *link, int error)
+link_event_send(struct mu_guard_link *link, int error)
 {
     bool is_absent = error == 0 || error == -ENOENT || error == -ECONNREFUSED;
     bool is_bound = record_read(link).is_bound;
     char fault[MU_GUARD_TEXT_SIZE];
 
-    if (error != 0 && error == link->told_error && is_bound == link->told_bound) {
+    if (error != 0 && error == link->reported_error && is_bound == link->reported_bound) {
         return;
     }
-    link->told_error = error;
-    link->told_bound = is_bound;
+    link->reported_error = error;
+    link->reported_bound = is_bound;
     mu_text_format(fault, sizeof(fault),
                    "cannot connect to muster-guard: %s; run \"systemctl restart muster-guard\"",
                    strerror(-error));
@@ -220,7 +220,7 @@ events_update(struct mu_guard_link *link)
 
 /* Takes one report, if one is waiting. Returns false if the guard has closed the connection. */
 static bool
-report_take(struct mu_guard_link *link, bool is_told)
+report_take(struct mu_guard_link *link, bool must_notify)
 {
     static unsigned char bytes[MU_GUARD_CONTROL_SIZE_MAX]; /* Too large for the stack. */
     ssize_t size = recv(link->fd, bytes, sizeof(bytes), 0);
@@ -237,7 +237,7 @@ report_take(struct mu_guard_link *link, bool is_told)
     } else {
         link->is_obeyed = report->order_number == link->order_number &&
                           !(link->is_disarming && report->is_bound);
-        if (is_told) {
+        if (must_notify) {
             link->config.step(link->config.user, &(struct mu_event){.type = MU_EVENT_GUARD_REPORT,
                                                                     .guard_report = report});
         }
@@ -263,7 +263,7 @@ on_ready(void *user, int fd, int events)
         mu_log(MU_TRACE_WARNING, "lost the connection to muster-guard");
     }
     link_close(link);
-    link_tell(link, -ECONNREFUSED);
+    link_event_send(link, -ECONNREFUSED);
     retry_arm(link);
 }
 
@@ -281,7 +281,7 @@ on_retry(void *user)
         (void)close(fd);
     }
     link->fd = error ? -1 : fd;
-    link_tell(link, error);
+    link_event_send(link, error);
     if (error) {
         retry_arm(link);
     } else {
@@ -330,7 +330,7 @@ on_poll(void *user)
         mu_log(MU_TRACE_DEBUG, "%s", err.text);
     }
     sbd_read(link);
-    site_tell(link);
+    site_event_send(link);
 }
 
 void
@@ -397,7 +397,7 @@ mu_guard_link_start(struct mu_guard_link *link)
 {
     link->is_started = true;
     on_retry(link);
-    site_tell(link);
+    site_event_send(link);
 }
 
 /* The guard could lose an order that is followed by a hangup, and is stopped next. */

@@ -20,7 +20,7 @@
 #include "base/vec.h"
 #include "daemon/exec/agent_unit.h"
 #include "model/hook.h"
-#include "model/twin.h"
+#include "model/unit_conflict.h"
 #include "sys/agent.h"
 #include "sys/agent_lease.h"
 #include "sys/pcmk_command.h"
@@ -172,7 +172,7 @@ mu_host_facts_starts_at_boot(const char *unit)
 }
 
 static bool
-has_text(const json_t *array, const char *text)
+contains_string(const json_t *array, const char *text)
 {
     const json_t *one;
     size_t i;
@@ -190,7 +190,7 @@ has_text(const json_t *array, const char *text)
 static void
 unit_add(json_t *units, const char *unit)
 {
-    if (mu_host_facts_starts_at_boot(unit) && !has_text(units, unit)) {
+    if (mu_host_facts_starts_at_boot(unit) && !contains_string(units, unit)) {
         (void)json_array_append_new(units, json_string(unit));
     }
 }
@@ -213,9 +213,9 @@ units_build(const struct mu_host_facts_context *context)
             mu_unit_name_make(primitive->type, unit, sizeof(unit)) == 0) {
             unit_add(units, unit);
         }
-        for (const char *const *twin = mu_twin_units(primitive->type);
-             primitive->agent_class == MU_AGENT_OCF && *twin; twin++) {
-            unit_add(units, *twin);
+        for (const char *const *conflict = mu_unit_conflict_list(primitive->type);
+             primitive->agent_class == MU_AGENT_OCF && *conflict; conflict++) {
+            unit_add(units, *conflict);
         }
     }
     return units;

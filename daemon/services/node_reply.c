@@ -25,8 +25,8 @@ fencing_reply(const struct call *call)
 {
     const struct mu_node_reply_context *context = call->context;
 
-    mu_fence_watch_asked(context->fence_watch);
-    mu_fence_checks_begin(context->fence_checks, context->state, context->node_id,
+    mu_fence_watch_note_query(context->fence_watch);
+    mu_fence_checks_start(context->fence_checks, context->state, context->node_id,
                           call->effect);
     return NULL;
 }

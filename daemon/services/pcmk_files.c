@@ -79,7 +79,7 @@ status_strip(struct mu_arena *arena, struct mu_span xml)
 static int
 writer_run(const struct mu_pcmk_files *files, bool is_input)
 {
-    struct mu_sight sight = {
+    struct mu_status_context context = {
         .state = mu_core_get_state(files->core),
         .phase = mu_core_get_phase(files->core),
         .coordinator = mu_core_get_coordinator(files->core),
@@ -91,10 +91,10 @@ writer_run(const struct mu_pcmk_files *files, bool is_input)
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (is_input) {
-        sight.snapshot =
-            mu_core_make_snapshot(files->core, &arena, sight.wall_ms);
+        context.snapshot =
+            mu_core_make_snapshot(files->core, &arena, context.wall_ms);
     }
-    json_decref(mu_show_cib_apart(&sight, is_input, &arena, &xml));
+    json_decref(mu_show_cib_apart(&context, is_input, &arena, &xml));
     return abs(is_input ? mu_pcmk_disk_write_input(MU_PCMK_DISK_TOP,
                                                    files->next_input, xml)
                         : mu_pcmk_disk_write_cib(MU_PCMK_DISK_TOP,

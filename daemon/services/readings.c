@@ -103,7 +103,7 @@ static bool
 fencing_update(struct mu_readings_keeper *keeper)
 {
     return replace(&keeper->fencing,
-                   mu_fence_watch_judge(keeper->config.fence_watch));
+                   mu_fence_watch_evaluate(keeper->config.fence_watch));
 }
 
 void
@@ -146,7 +146,7 @@ mu_readings_update(struct mu_readings_keeper *keeper)
 }
 
 void
-mu_readings_hear(struct mu_readings_keeper *keeper, const char *node,
+mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node,
                  const char *facts)
 {
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);

@@ -11,7 +11,7 @@
 
 #include "daemon/services/fence_watch.h"
 #include "node/core.h"
-#include "show/sight.h"
+#include "show/status_context.h"
 #include "sys/loop.h"
 
 struct mu_readings_config {
@@ -39,7 +39,7 @@ void mu_readings_free(struct mu_readings_keeper *keeper);
 void mu_readings_update(struct mu_readings_keeper *keeper);
 
 /* Takes the reply of 'node' to any survey, after the fence watch has. */
-void mu_readings_hear(struct mu_readings_keeper *keeper, const char *node,
+void mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node,
                       const char *facts);
 
 /* Takes the result of a write to the state directory: 0 or a negative errno. */

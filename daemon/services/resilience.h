@@ -17,7 +17,7 @@
 
 #include "base/arena.h"
 #include "base/attr.h"
-#include "show/sight.h"
+#include "show/status_context.h"
 #include "sys/loop.h"
 #include "whatif/audit.h"
 

@@ -113,7 +113,7 @@ mu_startup_list_moved(const struct mu_exec *exec, uint32_t *ret_count)
 }
 
 uint64_t
-mu_startup_draw_incarnation(void)
+mu_startup_generate_incarnation(void)
 {
     uint64_t incarnation = 0;
 

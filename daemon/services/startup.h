@@ -31,7 +31,7 @@ MU_NODISCARD int mu_startup_open_exec(const struct mu_settings *settings,
 const char **mu_startup_list_moved(const struct mu_exec *exec, uint32_t *ret_count);
 
 /* Returns a random number other than 0, which means "never seen" in the replicated state. */
-uint64_t mu_startup_draw_incarnation(void);
+uint64_t mu_startup_generate_incarnation(void);
 
 uint32_t mu_startup_count_processors(void);
 

@@ -25,9 +25,9 @@ static const char newer_name[] = "history";
 static const char older_name[] = "history.1";
 
 struct mu_event_log {
-    int folder_fd;
+    int directory_fd;
     int fd;       /* Of the newer file; -1: it could not be opened. */
-    bool is_torn; /* It does not end with a line's end. */
+    bool has_partial_line; /* It does not end with a line's end. */
     struct mu_worker *worker;
     atomic_size_t waiting_size;
 };
@@ -41,20 +41,20 @@ struct line {
 
 /* A file that is not there has no lines. */
 static int
-read_file(int folder_fd, const char *name, mu_event_log_function *function,
-          void *user, bool *ret_is_torn)
+read_file(int directory_fd, const char *name, mu_event_log_function *function,
+          void *user, bool *ret_has_partial_line)
 {
     const size_t size_max = FILE_SIZE_MAX + WAITING_SIZE_MAX;
     char *text = malloc(size_max);
-    ssize_t result = text ? mu_file_read_at(folder_fd, name, O_NOFOLLOW, text, size_max) : -ENOMEM;
+    ssize_t result = text ? mu_file_read_at(directory_fd, name, O_NOFOLLOW, text, size_max) : -ENOMEM;
     size_t size = result > 0 ? (size_t)result : 0;
 
-    *ret_is_torn = false;
+    *ret_has_partial_line = false;
     for (size_t at = 0; at < size;) {
         const char *end = memchr(text + at, '\n', size - at);
         size_t length = end ? (size_t)(end - text) - at : size - at;
 
-        *ret_is_torn = !end;
+        *ret_has_partial_line = !end;
         if (end && length > 0) {
             function(user, text + at, length);
         }
@@ -68,7 +68,7 @@ static void
 file_open(struct mu_event_log *journal)
 {
     journal->fd = openat(
-        journal->folder_fd, newer_name,
+        journal->directory_fd, newer_name,
         O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 }
 
@@ -84,18 +84,18 @@ file_append(struct mu_event_log *journal, struct mu_span line)
     if (journal->fd >= 0 && fstat(journal->fd, &about) == 0 &&
         about.st_size >= FILE_SIZE_MAX) {
         (void)close(journal->fd);
-        (void)renameat(journal->folder_fd, newer_name, journal->folder_fd,
+        (void)renameat(journal->directory_fd, newer_name, journal->directory_fd,
                        older_name);
-        journal->is_torn = false;
+        journal->has_partial_line = false;
         file_open(journal);
     }
     if (journal->fd < 0) {
         return;
     }
-    if (journal->is_torn && write(journal->fd, "\n", 1) != 1) {
+    if (journal->has_partial_line && write(journal->fd, "\n", 1) != 1) {
         return;
     }
-    journal->is_torn = mu_atomic_file_write_all(journal->fd, line) < 0;
+    journal->has_partial_line = mu_atomic_file_write_all(journal->fd, line) < 0;
 }
 
 static void
@@ -109,19 +109,19 @@ line_write(struct mu_worker_item *work)
 }
 
 static void
-journal_free(struct mu_event_log *journal)
+event_log_free(struct mu_event_log *journal)
 {
     if (journal->fd >= 0) {
         (void)close(journal->fd);
     }
-    if (journal->folder_fd >= 0) {
-        (void)close(journal->folder_fd);
+    if (journal->directory_fd >= 0) {
+        (void)close(journal->directory_fd);
     }
     free(journal);
 }
 
 struct mu_event_log *
-mu_event_log_open(const char *folder, mu_event_log_function *function, void *user)
+mu_event_log_open(const char *directory, mu_event_log_function *function, void *user)
 {
     struct mu_event_log *journal = calloc(1, sizeof(*journal));
     int error;
@@ -130,22 +130,22 @@ mu_event_log_open(const char *folder, mu_event_log_function *function, void *use
         return NULL;
     }
     journal->fd = -1;
-    journal->folder_fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    error = journal->folder_fd < 0 ? -errno : 0;
+    journal->directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    error = journal->directory_fd < 0 ? -errno : 0;
     if (!error) {
-        error = read_file(journal->folder_fd, older_name, function, user,
-                          &journal->is_torn);
+        error = read_file(journal->directory_fd, older_name, function, user,
+                          &journal->has_partial_line);
     }
     if (!error) {
-        error = read_file(journal->folder_fd, newer_name, function, user,
-                          &journal->is_torn);
+        error = read_file(journal->directory_fd, newer_name, function, user,
+                          &journal->has_partial_line);
     }
     if (!error) {
         journal->worker = mu_worker_new(&(struct mu_worker_config){0});
         error = journal->worker ? 0 : -errno;
     }
     if (error) {
-        journal_free(journal);
+        event_log_free(journal);
         errno = -error;
         return NULL;
     }
@@ -171,6 +171,6 @@ void
 mu_event_log_close(struct mu_event_log *journal)
 {
     if (journal && mu_worker_free(journal->worker, CLOSE_MS)) {
-        journal_free(journal);
+        event_log_free(journal);
     }
 }

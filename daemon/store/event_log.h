@@ -18,9 +18,9 @@ struct mu_event_log;
 
 typedef void mu_event_log_function(void *user, const char *line, size_t size);
 
-/* Hands all lines in 'folder' to 'function', oldest first, then begins to write.
+/* Hands all lines in 'directory' to 'function', oldest first, then begins to write.
  * Returns null when that is not possible; errno says why. */
-MU_NODISCARD struct mu_event_log *mu_event_log_open(const char *folder,
+MU_NODISCARD struct mu_event_log *mu_event_log_open(const char *directory,
                                                     mu_event_log_function *function,
                                                     void *user);
 

@@ -60,7 +60,7 @@ step_encode(const char *name, struct mu_span bytes)
 
 /* The magic stays: it confirms the step before. */
 static int
-cut(int fd, off_t offset)
+file_truncate(int fd, off_t offset)
 {
     struct stat status;
 
@@ -72,13 +72,13 @@ cut(int fd, off_t offset)
 }
 
 static int
-file_begin(struct mu_store_journal *journal, int folder, const char *name, struct mu_span blocks)
+file_create(struct mu_store_journal *journal, int directory, const char *name, struct mu_span blocks)
 {
-    int rc = mu_store_file_write(folder, name, blocks);
+    int rc = mu_store_file_write(directory, name, blocks);
 
     if (rc == 0) {
         /* If this fails, the next step begins another file. */
-        journal->fd = openat(folder, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+        journal->fd = openat(directory, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
         journal->end = 0;
     }
     return rc;
@@ -93,14 +93,14 @@ file_extend(struct mu_store_journal *journal, struct mu_span blocks)
         rc = -errno;
     }
     if (rc < 0) {
-        journal->is_failed = cut(journal->fd, journal->end) < 0;
+        journal->is_failed = file_truncate(journal->fd, journal->end) < 0;
         mu_store_journal_close(journal);
     }
     return rc;
 }
 
 int
-mu_store_journal_append(struct mu_store_journal *journal, int folder, const char *name,
+mu_store_journal_append(struct mu_store_journal *journal, int directory, const char *name,
                         struct mu_span bytes)
 {
     unsigned char *data;
@@ -115,7 +115,7 @@ mu_store_journal_append(struct mu_store_journal *journal, int folder, const char
         return -ENOMEM;
     }
     blocks = (struct mu_span){data, blocks_size(bytes.size)};
-    rc = journal->fd < 0 ? file_begin(journal, folder, name, blocks) : file_extend(journal, blocks);
+    rc = journal->fd < 0 ? file_create(journal, directory, name, blocks) : file_extend(journal, blocks);
     free(data);
     if (rc == 0 && journal->fd >= 0) {
         journal->end += (off_t)blocks.size;
@@ -213,9 +213,9 @@ file_visit(int fd, mu_store_journal_visit *visit, void *user)
 }
 
 int
-mu_store_journal_read(int folder, const char *file, mu_store_journal_visit *visit, void *user)
+mu_store_journal_read(int directory, const char *file, mu_store_journal_visit *visit, void *user)
 {
-    int fd = openat(folder, file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    int fd = openat(directory, file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int rc;
 
     if (fd < 0) {
@@ -243,10 +243,10 @@ step_find(void *user, const struct mu_store_journal_step *step)
 }
 
 static int
-file_drop(int folder, const char *file, const char *name)
+file_drop(int directory, const char *file, const char *name)
 {
     struct search search = {.name = name};
-    int fd = openat(folder, file, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+    int fd = openat(directory, file, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     int rc;
 
     if (fd < 0) {
@@ -254,24 +254,24 @@ file_drop(int folder, const char *file, const char *name)
     }
     rc = file_visit(fd, step_find, &search);
     if (search.offset > 0) {
-        rc = cut(fd, (off_t)search.offset);
+        rc = file_truncate(fd, (off_t)search.offset);
     }
     (void)close(fd);
     return rc == -EMEDIUMTYPE ? 0 : rc;
 }
 
 int
-mu_store_journal_drop(int folder, const char *name)
+mu_store_journal_drop(int directory, const char *name)
 {
     char(*files)[MU_STORE_REVISION_SIZE] = NULL;
-    int count = mu_store_record_list(folder, &files);
+    int count = mu_store_record_list(directory, &files);
     int rc = count < 0 ? count : 0;
 
     while (count > 0 && mu_text_natural_cmp(files[count - 1], name) >= 0) {
         count--;
     }
     if (count > 0) {
-        rc = file_drop(folder, files[count - 1], name);
+        rc = file_drop(directory, files[count - 1], name);
     }
     free(files);
     return rc;

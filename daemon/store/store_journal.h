@@ -34,7 +34,7 @@ struct mu_store_journal_step {
 typedef int mu_store_journal_visit(void *user, const struct mu_store_journal_step *step);
 
 /* Stores a step durably. Returns 0 or a negative errno. */
-MU_NODISCARD int mu_store_journal_append(struct mu_store_journal *journal, int folder,
+MU_NODISCARD int mu_store_journal_append(struct mu_store_journal *journal, int directory,
                                          const char *name, struct mu_span bytes);
 
 /* Ends the current file, if there is one. */
@@ -42,11 +42,11 @@ void mu_store_journal_close(struct mu_store_journal *journal);
 
 /* Visits the steps of 'file', oldest first. Returns 0, -EMEDIUMTYPE if the file is not a
  * journal, -EBADMSG after the last step before a corrupt one, or another negative errno. */
-MU_NODISCARD int mu_store_journal_read(int folder, const char *file,
+MU_NODISCARD int mu_store_journal_read(int directory, const char *file,
                                        mu_store_journal_visit *visit, void *user);
 
 /* Removes the step 'name' and all later ones from the journal that has it behind its first
  * step. Returns 0, also if there is none, or a negative errno. */
-MU_NODISCARD int mu_store_journal_drop(int folder, const char *name);
+MU_NODISCARD int mu_store_journal_drop(int directory, const char *name);
 
 #endif /* MU_DAEMON_STORE_STORE_JOURNAL_H */

@@ -40,7 +40,7 @@ enum rights {
 
 /* Answers PAM's questions: what is not shown while it is typed is the password. */
 static int
-converse(int count, const struct pam_message **messages,
+on_pam_conversation(int count, const struct pam_message **messages,
          struct pam_response **ret_answers, void *password)
 {
     struct pam_response *answers = calloc((size_t)count, sizeof(*answers));
@@ -68,16 +68,16 @@ skip_delay(int result, unsigned delay_us, void *user)
 
 /* With a null 'password' only the account is checked. Updates the name. */
 static bool
-ask_pam(struct mu_web_account *account, char *password)
+authenticate_with_pam(struct mu_web_account *account, char *password)
 {
-    const struct pam_conv talk = {converse, password};
+    const struct pam_conv conversation = {on_pam_conversation, password};
     const union {
         void (*function)(int, unsigned, void *);
         const void *item;
     } delay = {skip_delay};
     const void *name = NULL;
     pam_handle_t *pam = NULL;
-    int result = pam_start("muster-web", account->name, &talk, &pam);
+    int result = pam_start("muster-web", account->name, &conversation, &pam);
 
     if (result == PAM_SUCCESS) {
         (void)pam_set_item(pam, PAM_RHOST, account->from);
@@ -192,7 +192,7 @@ admit(struct mu_web_account *account, char *password)
     if (is_root(account->name)) {
         return deny(account, "root cannot log in");
     }
-    if (!ask_pam(account, password)) {
+    if (!authenticate_with_pam(account, password)) {
         return false;
     }
     shadow = getspnam(account->name);
@@ -236,7 +236,7 @@ mu_web_account_is_valid(struct mu_web_account *account)
     if (account->hash[0] != '$' &&
         mu_instant_is_due(mu_instant_after(account->pam_checked, PAM_INTERVAL_MS),
                           mu_clock_now()) &&
-        !ask_pam(account, NULL)) {
+        !authenticate_with_pam(account, NULL)) {
         return deny(account, "PAM no longer accepts the account");
     }
     return find_rights(account) != RIGHTS_NONE ||

@@ -80,13 +80,13 @@ add(struct mu_web_action *action, const char *prefix, const char *text, size_t l
 }
 
 static bool
-add_word(struct mu_web_action *action, const char *word)
+add_literal(struct mu_web_action *action, const char *word)
 {
     return add(action, NULL, word, strlen(word));
 }
 
 static bool
-add_words(struct mu_web_action *action, const char *words)
+add_literals(struct mu_web_action *action, const char *words)
 {
     while (*words) {
         size_t length = strcspn(words, " ");
@@ -124,8 +124,8 @@ add_string(struct mu_web_action *action, const struct field *field, const json_t
     if (field->option) {
         return add(action, field->option, text, strlen(text));
     }
-    return is_name(text) && (field->kind != KIND_KEYWORD || add_word(action, field->key)) &&
-           add_word(action, text);
+    return is_name(text) && (field->kind != KIND_KEYWORD || add_literal(action, field->key)) &&
+           add_literal(action, text);
 }
 
 static bool
@@ -138,13 +138,13 @@ add_field(struct mu_web_action *action, const struct field *field, const json_t 
     }
     switch (field->kind) {
     case KIND_FLAG:
-        return json_is_false(value) || (json_is_true(value) && add_word(action, field->option));
+        return json_is_false(value) || (json_is_true(value) && add_literal(action, field->option));
     case KIND_INPUT:
         action->input = json_string_value(value);
         return action->input != NULL;
     case KIND_TEXT:
-        return json_string_length(value) > 0 && add_words(action, field->option) &&
-               add_word(action, json_string_value(value));
+        return json_string_length(value) > 0 && add_literals(action, field->option) &&
+               add_literal(action, json_string_value(value));
     case KIND_NAMES:
     case KIND_VALUES:
         for (size_t i = 0; i < json_array_size(value); i++) {
@@ -213,13 +213,13 @@ add_message(struct mu_web_action *action, const struct row *row, const json_t *r
     char text[MU_ERRBUF_SIZE * 2];
 
     if (json_string_length(message) > 0) {
-        return add_word(action, "-m") && add_word(action, json_string_value(message));
+        return add_literal(action, "-m") && add_literal(action, json_string_value(message));
     }
     mu_text_format(text, sizeof(text), "%s%s%s%s%s (web interface)", row->verb,
                    resource ? " " : "", resource ? resource : "",
                    !node ? "" : resource ? " to " : " ", node ? node : "");
     return (!message || json_is_null(message) || json_is_string(message)) &&
-           add_word(action, "-m") && add_word(action, text);
+           add_literal(action, "-m") && add_literal(action, text);
 }
 
 /* Returns the field of 'request' that is missing or invalid, or null. */
@@ -233,14 +233,14 @@ add_arguments(struct mu_web_action *action, const struct row *row, const json_t 
         return "nonce";
     }
     action->nonce = is_preview ? NULL : json_string_value(nonce);
-    if (!add_words(action, "--format json") ||
-        (row->effect != EFFECT_READ && !add_word(action, is_preview ? "--dry-run" : "--yes"))) {
+    if (!add_literals(action, "--format json") ||
+        (row->effect != EFFECT_READ && !add_literal(action, is_preview ? "--dry-run" : "--yes"))) {
         return "do";
     }
     if (row->effect == EFFECT_CHANGE && !add_message(action, row, request)) {
         return "message";
     }
-    if (!add_words(action, row->command)) {
+    if (!add_literals(action, row->command)) {
         return "do";
     }
     for (const struct field *field = row->fields; field->key; field++) {

@@ -134,7 +134,7 @@ refuse(int fd, int code, const char *text)
 
 /* Questions that musterd answers itself go there as they are. */
 static int
-ask(int fd, const json_t *question)
+daemon_request(int fd, const json_t *question)
 {
     static const char *const allowed[] = {
         "cib",          "counts", "hello",       "history", "job-output", "jobs",   "load",
@@ -171,12 +171,12 @@ ask(int fd, const json_t *question)
 }
 
 static int
-act(int fd, json_t *request)
+action_run(int fd, json_t *request)
 {
     static struct mu_web_action action;
     struct mu_web_run_answer answer = {0};
     struct mu_errbuf err = {0};
-    json_t *said;
+    json_t *messages;
     int error = mu_web_action_read(request, &action, &err);
 
     if (!error && action.nonce) {
@@ -196,13 +196,13 @@ act(int fd, json_t *request)
                       "the command timed out or could not be run; "
                       "check the cluster status before you retry");
     }
-    said = json_loadb(text_repair(answer.out, answer.out_size), answer.out_size,
+    messages = json_loadb(text_repair(answer.out, answer.out_size), answer.out_size,
                       JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     error = answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code",
-                                       answer.code, "answer", said ? said : json_null(),
-                                       "said", text_repair(answer.said, strlen(answer.said))));
+                                       answer.code, "answer", messages ? messages : json_null(),
+                                       "said", text_repair(answer.messages, strlen(answer.messages))));
     free(answer.out);
-    free(answer.said);
+    free(answer.messages);
     return error;
 }
 
@@ -224,7 +224,7 @@ serve(int fd)
         json_decref(request);
         return refuse(fd, -EINVAL, "invalid request: expected a JSON object in UTF-8") ? 1 : 0;
     }
-    error = question ? ask(fd, question) : act(fd, request);
+    error = question ? daemon_request(fd, question) : action_run(fd, request);
     json_decref(request);
     return error ? 1 : 0;
 }

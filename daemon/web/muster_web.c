@@ -117,7 +117,7 @@ pem_read(const char *path)
 
 /* Tells what is wrong with the options taken together; null: nothing. */
 static const char *
-options_judge(const struct options *options)
+options_validate(const struct options *options)
 {
     if (!options->page && !options->metrics) {
         return "missing option: specify --page, --metrics or both";
@@ -199,7 +199,7 @@ serve(const struct options *options, struct mu_errbuf *err)
         .handle = mu_web_site_handle,
     };
     struct mu_web_watch *watch = mu_web_watch_new();
-    struct mu_web_sessions *people = mu_web_sessions_new(options->login);
+    struct mu_web_sessions *session_table = mu_web_sessions_new(options->login);
     struct mu_web_server_options open = {
         .address = options->metrics,
         .connections_count_max = OPEN_CONNECTIONS,
@@ -210,7 +210,7 @@ serve(const struct options *options, struct mu_errbuf *err)
     struct mu_web_server *server;
     int error = 0;
 
-    page.context = watch && people ? mu_web_site_new(people, watch) : NULL;
+    page.context = watch && session_table ? mu_web_site_new(session_table, watch) : NULL;
     if (!page.context) {
         mu_errbuf_set(err, "out of memory");
         return -ENOMEM;
@@ -243,7 +243,7 @@ main(int argc, char **argv)
         return code;
     }
     trouble = optind < argc ? "unexpected argument; see \"muster-web --help\""
-                            : options_judge(&options);
+                            : options_validate(&options);
     if (trouble) {
         (void)fprintf(stderr, "muster-web: %s\n", trouble);
         return 2;

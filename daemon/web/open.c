@@ -11,7 +11,7 @@
 #include "daemon/web/watch.h"
 
 static enum MHD_Result
-say(const struct mu_web_request *request, unsigned status, const char *text)
+respond_text(const struct mu_web_request *request, unsigned status, const char *text)
 {
     char *line = NULL;
     int size = asprintf(&line, "%s\n", text);
@@ -25,7 +25,7 @@ say(const struct mu_web_request *request, unsigned status, const char *text)
 
 /* The query string of a health check. */
 struct query {
-    struct mu_web_ready_question question;
+    struct mu_web_ready_query question;
     const char *error; /* Null if the query is valid. */
 };
 
@@ -64,7 +64,7 @@ answer_health(struct mu_web_watch *watch, const struct mu_web_request *request,
         [MU_WEB_READY_WRONG] = MHD_HTTP_BAD_REQUEST,
     };
     struct query query = {.question.node = *node ? node : "local"};
-    enum mu_web_ready_word word = MU_WEB_READY_NO;
+    enum mu_web_ready_result word = MU_WEB_READY_NO;
     char text[MU_WEB_READY_TEXT_SIZE];
 
     (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND,
@@ -73,12 +73,12 @@ answer_health(struct mu_web_watch *watch, const struct mu_web_request *request,
         query.error = "missing parameter: role requires resource=RESOURCE";
     }
     if (query.error) {
-        return say(request, MHD_HTTP_BAD_REQUEST, query.error);
+        return respond_text(request, MHD_HTTP_BAD_REQUEST, query.error);
     }
     if (mu_web_watch_ready(watch, &query.question, &word, text) < 0) {
-        return say(request, MHD_HTTP_SERVICE_UNAVAILABLE, text);
+        return respond_text(request, MHD_HTTP_SERVICE_UNAVAILABLE, text);
     }
-    return say(request, statuses[word], text);
+    return respond_text(request, statuses[word], text);
 }
 
 static enum MHD_Result
@@ -89,7 +89,7 @@ answer_metrics(struct mu_web_watch *watch, const struct mu_web_request *request)
     char *text = mu_web_watch_metrics(watch, &size, why);
 
     if (!text) {
-        return say(request, MHD_HTTP_SERVICE_UNAVAILABLE, why);
+        return respond_text(request, MHD_HTTP_SERVICE_UNAVAILABLE, why);
     }
     return mu_web_server_answer(
         request, &(struct mu_web_answer){
@@ -116,7 +116,7 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
     /* Balancers ask with OPTIONS when nobody told them otherwise. */
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0 &&
         strcmp(request->method, "OPTIONS") != 0) {
-        return say(request, MHD_HTTP_METHOD_NOT_ALLOWED,
+        return respond_text(request, MHD_HTTP_METHOD_NOT_ALLOWED,
                    "method not allowed; use GET, HEAD "
                    "or OPTIONS");
     }
@@ -128,7 +128,7 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
 
         return answer_health(context, request, *node ? node + 1 : node);
     }
-    return say(request, MHD_HTTP_NOT_FOUND,
+    return respond_text(request, MHD_HTTP_NOT_FOUND,
                "not found; use /metrics or "
                "/health/NODE");
 }

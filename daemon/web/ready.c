@@ -10,7 +10,7 @@
 enum { DEPTH_MAX = 8 }; /* Of a resource below others. */
 
 static const json_t *
-find(const json_t *list, const char *key, const char *name)
+find_by_field(const json_t *list, const char *key, const char *name)
 {
     const json_t *one;
     size_t i;
@@ -26,19 +26,19 @@ find(const json_t *list, const char *key, const char *name)
 
 /* Whether 'one' is 'name', an instance of it, or below it. */
 static bool
-is_part(const json_t *resources, const json_t *one, const char *name)
+belongs_to_resource(const json_t *resources, const json_t *one, const char *name)
 {
     for (unsigned depth = 0; one && depth < DEPTH_MAX; depth++) {
         if (mu_text_is_instance(mu_field_text_or(one, "id", ""), name)) {
             return true;
         }
-        one = find(resources, "id", mu_field_text_or(one, "parent", ""));
+        one = find_by_field(resources, "id", mu_field_text_or(one, "parent", ""));
     }
     return false;
 }
 
 static bool
-is_here(const json_t *one, const char *node, const char *role)
+has_role_on_node(const json_t *one, const char *node, const char *role)
 {
     const char *has = mu_field_text_or(one, "role", "");
     const json_t *name;
@@ -58,11 +58,11 @@ is_here(const json_t *one, const char *node, const char *role)
 }
 
 /* Of a clone one instance here is enough, of a group every member must be. */
-static enum mu_web_ready_word
-judge_resource(const json_t *resources, const struct mu_web_ready_question *question,
+static enum mu_web_ready_result
+evaluate_resource(const json_t *resources, const struct mu_web_ready_query *question,
                const char *role)
 {
-    enum mu_web_ready_word word = MU_WEB_READY_UNKNOWN;
+    enum mu_web_ready_result word = MU_WEB_READY_UNKNOWN;
     const json_t *one;
     size_t i;
 
@@ -71,20 +71,20 @@ judge_resource(const json_t *resources, const struct mu_web_ready_question *ques
         const char *id = mu_field_text_or(one, "id", "");
         size_t length = strcspn(id, ":");
         bool is_found = false;
-        const json_t *twin;
+        const json_t *sibling;
         size_t k;
 
         if (strcmp(mu_field_text_or(one, "kind", ""), "primitive") != 0 ||
-            !is_part(resources, one, question->resource)) {
+            !belongs_to_resource(resources, one, question->resource)) {
             continue;
         }
-        json_array_foreach(resources, k, twin)
+        json_array_foreach(resources, k, sibling)
         {
-            const char *other = mu_field_text_or(twin, "id", "");
+            const char *other = mu_field_text_or(sibling, "id", "");
 
             is_found |= strncmp(other, id, length) == 0 &&
                         (other[length] == '\0' || other[length] == ':') &&
-                        is_here(twin, question->node, role);
+                        has_role_on_node(sibling, question->node, role);
         }
         if (!is_found) {
             return MU_WEB_READY_NO;
@@ -94,16 +94,16 @@ judge_resource(const json_t *resources, const struct mu_web_ready_question *ques
     return word;
 }
 
-enum mu_web_ready_word
-mu_web_ready_judge(const json_t *status,
-                    const struct mu_web_ready_question *question,
+enum mu_web_ready_result
+mu_web_ready_evaluate(const json_t *status,
+                    const struct mu_web_ready_query *question,
                     char text[MU_WEB_READY_TEXT_SIZE])
 {
     const json_t *cluster = json_object_get(status, "cluster");
     const json_t *node =
-        find(json_object_get(status, "nodes"), "name", question->node);
+        find_by_field(json_object_get(status, "nodes"), "name", question->node);
     const char *role = question->role ? question->role : "started";
-    enum mu_web_ready_word word;
+    enum mu_web_ready_result word;
 
     if (!mu_text_is_id(role) || (strcmp(role, "started") != 0 &&
                                  strcmp(role, "promoted") != 0 &&
@@ -141,7 +141,7 @@ mu_web_ready_judge(const json_t *status,
                        is_standby ? "in standby" : "online");
         return is_standby ? MU_WEB_READY_NO : MU_WEB_READY_YES;
     }
-    word = judge_resource(json_object_get(status, "resources"), question, role);
+    word = evaluate_resource(json_object_get(status, "resources"), question, role);
     mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
                    word == MU_WEB_READY_UNKNOWN ? "resource not found"
                    : word == MU_WEB_READY_YES   ? "%s is %s on %s"

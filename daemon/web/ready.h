@@ -13,23 +13,23 @@ enum {
     MU_WEB_READY_TEXT_SIZE = 256,
 };
 
-enum mu_web_ready_word {
+enum mu_web_ready_result {
     MU_WEB_READY_YES,
     MU_WEB_READY_NO,
     MU_WEB_READY_UNKNOWN, /* There is no such node or resource. */
     MU_WEB_READY_WRONG,   /* The question makes no sense. */
 };
 
-struct mu_web_ready_question {
+struct mu_web_ready_query {
     const char *node;     /* Its name. */
     const char *resource; /* Null: the node itself. */
     const char *role;     /* started, promoted or unpromoted; null: started. */
 };
 
 /* Answers 'question', with a sentence in 'text'. */
-enum mu_web_ready_word
-mu_web_ready_judge(const json_t *status,
-                    const struct mu_web_ready_question *question,
+enum mu_web_ready_result
+mu_web_ready_evaluate(const json_t *status,
+                    const struct mu_web_ready_query *question,
                     char text[MU_WEB_READY_TEXT_SIZE]);
 
 #endif /* MU_DAEMON_WEB_READY_H */

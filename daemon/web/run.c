@@ -42,7 +42,7 @@ run(const char *const *words, int64_t timeout_ms, const int fds[3], int *ret_cod
 }
 
 static int
-take(int fd, char **ret_text, size_t *ret_size)
+output_read(int fd, char **ret_text, size_t *ret_size)
 {
     struct stat status;
     size_t size;
@@ -73,17 +73,17 @@ mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
     struct mu_web_run_answer answer = {0};
     int in = mu_file_open_memory(input ? input : "", input ? strlen(input) : 0);
     int out = memfd_create("out", MFD_CLOEXEC);
-    int said = memfd_create("said", MFD_CLOEXEC);
-    size_t said_size;
-    int error = in < 0 || out < 0 || said < 0
+    int messages = memfd_create("said", MFD_CLOEXEC);
+    size_t messages_size;
+    int error = in < 0 || out < 0 || messages < 0
                     ? -errno
-                    : run(words, timeout_ms, (int[]){in, out, said}, &answer.code);
+                    : run(words, timeout_ms, (int[]){in, out, messages}, &answer.code);
 
     if (!error) {
-        error = take(out, &answer.out, &answer.out_size);
+        error = output_read(out, &answer.out, &answer.out_size);
     }
     if (!error) {
-        error = take(said, &answer.said, &said_size);
+        error = output_read(messages, &answer.messages, &messages_size);
     }
     if (error) {
         free(answer.out);
@@ -96,8 +96,8 @@ mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
     if (out >= 0) {
         (void)close(out);
     }
-    if (said >= 0) {
-        (void)close(said);
+    if (messages >= 0) {
+        (void)close(messages);
     }
     return error;
 }

@@ -18,7 +18,7 @@ struct mu_web_run_answer {
     int code;  /* The command's exit status. */
     char *out; /* What it printed, NUL-terminated; on the heap, the caller's. */
     size_t out_size;
-    char *said; /* The same of its remarks and errors. */
+    char *messages; /* The same of its remarks and errors. */
 };
 
 /* Runs muster with 'words', which end with null, and with 'input' (may be null) on its

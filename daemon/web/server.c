@@ -34,7 +34,7 @@ enum {
 };
 
 /* One connection, with its deadline. */
-struct place {
+struct connection_slot {
     int fd; /* -1: free. */
     int64_t deadline_ms;
     uint64_t number; /* Grows with each connection; 0: it has been evicted. */
@@ -45,14 +45,14 @@ struct mu_web_server {
     struct mu_web_server_options options;
     struct MHD_Daemon *daemon;
     pthread_mutex_t lock; /* Of all below. */
-    struct place places[CONNECTIONS_COUNT_MAX];
+    struct connection_slot places[CONNECTIONS_COUNT_MAX];
     uint64_t accepted_count;
     size_t bodies_size;
     struct mu_web_rate rate;
 };
 
 /* A request that comes in. */
-struct parcel {
+struct body_buffer {
     size_t size;
     size_t size_max;
     size_t reserved_size; /* Its share of BODIES_SIZE_MAX. */
@@ -68,7 +68,7 @@ deadline_set(struct MHD_Connection *connection, int64_t after_ms)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
-    struct place *place = info ? info->socket_context : NULL;
+    struct connection_slot *place = info ? info->socket_context : NULL;
 
     if (place) {
         __atomic_store_n(&place->deadline_ms,
@@ -95,10 +95,10 @@ address_of(struct MHD_Connection *connection, char *text, size_t size)
 /* Keeps half of the places free, because a closed connection holds its place until its
  * thread has exited. The caller has the lock. */
 static void
-evict(struct mu_web_server *server)
+connections_evict(struct mu_web_server *server)
 {
-    struct place *open[CONNECTIONS_COUNT_MAX];
-    struct place *victim = NULL;
+    struct connection_slot *open[CONNECTIONS_COUNT_MAX];
+    struct connection_slot *victim = NULL;
     unsigned count = 0;
     unsigned most = 0;
 
@@ -125,7 +125,7 @@ evict(struct mu_web_server *server)
 }
 
 static void
-connection_changes(void *user, struct MHD_Connection *connection, void **context,
+on_connection_change(void *user, struct MHD_Connection *connection, void **context,
                    enum MHD_ConnectionNotificationCode code)
 {
     struct mu_web_server *server = user;
@@ -135,11 +135,11 @@ connection_changes(void *user, struct MHD_Connection *connection, void **context
     (void)pthread_mutex_lock(&server->lock);
     if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
         if (*context) {
-            ((struct place *)*context)->fd = -1;
+            ((struct connection_slot *)*context)->fd = -1;
         }
     } else {
         for (unsigned i = 0; i < CONNECTIONS_COUNT_MAX && !*context; i++) {
-            struct place *place = &server->places[i];
+            struct connection_slot *place = &server->places[i];
 
             if (place->fd < 0 && info) {
                 place->fd = info->connect_fd;
@@ -150,7 +150,7 @@ connection_changes(void *user, struct MHD_Connection *connection, void **context
             }
         }
         if (server->options.is_vital) {
-            evict(server);
+            connections_evict(server);
         }
     }
     (void)pthread_mutex_unlock(&server->lock);
@@ -168,7 +168,7 @@ sweep_run(void *user)
 
         (void)pthread_mutex_lock(&server->lock);
         for (unsigned i = 0; i < CONNECTIONS_COUNT_MAX; i++) {
-            const struct place *place = &server->places[i];
+            const struct connection_slot *place = &server->places[i];
 
             if (place->fd >= 0 &&
                 __atomic_load_n(&place->deadline_ms, __ATOMIC_RELAXED) <= now_ms) {
@@ -196,7 +196,7 @@ refuse(const struct mu_web_request *request, unsigned status, const char *why)
 }
 
 static bool
-may_ask(struct mu_web_server *server, const char *address)
+is_request_allowed(struct mu_web_server *server, const char *address)
 {
     bool may;
 
@@ -207,32 +207,32 @@ may_ask(struct mu_web_server *server, const char *address)
 }
 
 /* Pages of a large allocation that the body does not fill use no memory. */
-static struct parcel *
-parcel_new(const struct mu_web_server *server, const struct mu_web_request *request)
+static struct body_buffer *
+body_new(const struct mu_web_server *server, const struct mu_web_request *request)
 {
     const struct mu_web_server_options *options = &server->options;
     size_t size_max = options->body_size_max ? options->body_size_max(options->context, request)
                                              : MU_WEB_SERVER_BODY_SIZE;
-    struct parcel *parcel = calloc(1, sizeof(*parcel) + size_max + 1);
+    struct body_buffer *body_buffer = calloc(1, sizeof(*body_buffer) + size_max + 1);
 
-    if (parcel) {
-        parcel->size_max = size_max;
+    if (body_buffer) {
+        body_buffer->size_max = size_max;
     }
-    return parcel;
+    return body_buffer;
 }
 
 /* A small body needs no reservation, so large ones cannot keep a user from acting. */
 static bool
-parcel_reserve(struct mu_web_server *server, struct parcel *parcel, size_t size)
+body_reserve(struct mu_web_server *server, struct body_buffer *body_buffer, size_t size)
 {
     size_t wanted = size > MU_WEB_SERVER_BODY_SIZE ? size : 0;
     bool is_reserved;
 
     (void)pthread_mutex_lock(&server->lock);
-    is_reserved = server->bodies_size - parcel->reserved_size + wanted <= BODIES_SIZE_MAX;
+    is_reserved = server->bodies_size - body_buffer->reserved_size + wanted <= BODIES_SIZE_MAX;
     if (is_reserved) {
-        server->bodies_size = server->bodies_size - parcel->reserved_size + wanted;
-        parcel->reserved_size = wanted;
+        server->bodies_size = server->bodies_size - body_buffer->reserved_size + wanted;
+        body_buffer->reserved_size = wanted;
     }
     (void)pthread_mutex_unlock(&server->lock);
     return is_reserved;
@@ -240,47 +240,47 @@ parcel_reserve(struct mu_web_server *server, struct parcel *parcel, size_t size)
 
 /* Reserves the announced size at once, so that bodies do not each get half of what they need. */
 static void
-parcel_add(struct mu_web_server *server, const struct mu_web_request *request,
-           struct parcel *parcel, struct mu_span data)
+body_append(struct mu_web_server *server, const struct mu_web_request *request,
+           struct body_buffer *body_buffer, struct mu_span data)
 {
     const char *length =
         MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, "Content-Length");
     uint64_t size = length ? strtoull(length, NULL, 10) : 0;
 
-    if (parcel->size_max == 0 || parcel->is_too_long || parcel->is_over_budget) {
+    if (body_buffer->size_max == 0 || body_buffer->is_too_long || body_buffer->is_over_budget) {
         return;
     }
-    size = size > parcel->size + data.size ? size : parcel->size + data.size;
-    parcel->is_too_long = size > parcel->size_max;
-    parcel->is_over_budget = !parcel->is_too_long && !parcel_reserve(server, parcel, (size_t)size);
-    if (!parcel->is_too_long && !parcel->is_over_budget) {
-        memcpy(parcel->body + parcel->size, data.data, data.size);
-        parcel->size += data.size;
+    size = size > body_buffer->size + data.size ? size : body_buffer->size + data.size;
+    body_buffer->is_too_long = size > body_buffer->size_max;
+    body_buffer->is_over_budget = !body_buffer->is_too_long && !body_reserve(server, body_buffer, (size_t)size);
+    if (!body_buffer->is_too_long && !body_buffer->is_over_budget) {
+        memcpy(body_buffer->body + body_buffer->size, data.data, data.size);
+        body_buffer->size += data.size;
     }
 }
 
 static enum MHD_Result
-parcel_deliver(struct mu_web_server *server, const struct mu_web_request *request,
-               const struct parcel *parcel)
+body_deliver(struct mu_web_server *server, const struct mu_web_request *request,
+               const struct body_buffer *body_buffer)
 {
     const struct mu_web_server_options *options = &server->options;
     char text[160];
 
-    if (parcel->is_too_long) {
+    if (body_buffer->is_too_long) {
         mu_text_format(text, sizeof(text),
                        "request too large: the limit is %zu KiB; nothing was changed; use the "
                        "muster command on a node\n",
-                       parcel->size_max / 1024);
+                       body_buffer->size_max / 1024);
         return refuse(request, HTTP_CONTENT_TOO_LARGE, text);
     }
-    if (parcel->is_over_budget) {
+    if (body_buffer->is_over_budget) {
         return refuse(request, MHD_HTTP_SERVICE_UNAVAILABLE,
                       "the server is busy with other large requests; nothing was changed; try "
                       "again later\n");
     }
     if (!(options->is_vital && options->is_vital(request->path)) &&
         !(options->is_exempt && options->is_exempt(options->context, request)) &&
-        !may_ask(server, request->address)) {
+        !is_request_allowed(server, request->address)) {
         return refuse(request, MHD_HTTP_TOO_MANY_REQUESTS, "too many requests; try again later\n");
     }
     return options->handle(options->context, request);
@@ -289,42 +289,42 @@ parcel_deliver(struct mu_web_server *server, const struct mu_web_request *reques
 /* Called for the head, for each part of the body, and at the end. */
 static enum MHD_Result
 /* NOLINTNEXTLINE(readability-function-size): the library's type. */
-request_comes(void *user, struct MHD_Connection *connection, const char *path,
+on_request(void *user, struct MHD_Connection *connection, const char *path,
               const char *method, const char *version, const char *data, size_t *size,
               void **context)
 {
     struct mu_web_server *server = user;
     struct mu_web_request request = {connection, method, path, "", ""};
-    struct parcel *parcel = *context;
+    struct body_buffer *body_buffer = *context;
 
     (void)version;
-    if (!parcel) {
+    if (!body_buffer) {
         deadline_set(connection, REQUEST_MS);
-        *context = parcel_new(server, &request);
+        *context = body_new(server, &request);
         return *context ? MHD_YES : MHD_NO;
     }
     if (*size > 0) {
-        parcel_add(server, &request, parcel, (struct mu_span){(const unsigned char *)data, *size});
+        body_append(server, &request, body_buffer, (struct mu_span){(const unsigned char *)data, *size});
         *size = 0;
         return MHD_YES;
     }
     deadline_set(connection, ANSWER_MS);
     address_of(connection, request.address, sizeof(request.address));
-    request.body = parcel->body;
-    return parcel_deliver(server, &request, parcel);
+    request.body = body_buffer->body;
+    return body_deliver(server, &request, body_buffer);
 }
 
 static void
-request_ends(void *user, struct MHD_Connection *connection, void **context,
+on_request_completed(void *user, struct MHD_Connection *connection, void **context,
              enum MHD_RequestTerminationCode code)
 {
-    struct parcel *parcel = *context;
+    struct body_buffer *body_buffer = *context;
 
     (void)code;
-    if (parcel) {
-        (void)parcel_reserve(user, parcel, 0);
-        explicit_bzero(parcel->body, parcel->size); /* It may be a password. */
-        free(parcel);
+    if (body_buffer) {
+        (void)body_reserve(user, body_buffer, 0);
+        explicit_bzero(body_buffer->body, body_buffer->size); /* It may be a password. */
+        free(body_buffer);
         *context = NULL;
     }
     /* The next one may take its time to begin; STILL_S is for that. */
@@ -378,7 +378,7 @@ mu_web_server_answer(const struct mu_web_request *request,
 static struct addrinfo *
 address_read(const char *text)
 {
-    const struct addrinfo wish = {.ai_socktype = SOCK_STREAM,
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
                                   .ai_flags = AI_PASSIVE | AI_NUMERICHOST |
                                               AI_NUMERICSERV};
     struct addrinfo *found = NULL;
@@ -393,7 +393,7 @@ address_read(const char *text)
         host[strlen(host) - 1] = '\0';
         memmove(host, host + 1, strlen(host));
     }
-    return getaddrinfo(host, colon + 1, &wish, &found) == 0 ? found : NULL;
+    return getaddrinfo(host, colon + 1, &hints, &found) == 0 ? found : NULL;
 }
 
 bool
@@ -465,14 +465,14 @@ daemon_start(struct mu_web_server *server, int fd)
         flags |= MHD_USE_TLS;
     }
     return MHD_start_daemon(
-        flags, 0, NULL, NULL, request_comes, server, MHD_OPTION_LISTEN_SOCKET, fd,
+        flags, 0, NULL, NULL, on_request, server, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, options->connections_count_max,
         MHD_OPTION_PER_IP_CONNECTION_LIMIT,
         options->is_vital ? 0 : options->connections_count_max * 3 / 4,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)STILL_S,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_SIZE,
         MHD_OPTION_THREAD_STACK_SIZE, (size_t)STACK_SIZE, MHD_OPTION_NOTIFY_CONNECTION,
-        connection_changes, server, MHD_OPTION_NOTIFY_COMPLETED, request_ends, server,
+        on_connection_change, server, MHD_OPTION_NOTIFY_COMPLETED, on_request_completed, server,
         MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
 }
 

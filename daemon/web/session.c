@@ -28,7 +28,7 @@ enum {
 
 struct session {
     struct mu_connection *process; /* Null: the place is free. */
-    struct mu_web_person person;
+    struct mu_web_user web_user;
     int64_t began_ms;
     int64_t asked_ms;
 };
@@ -42,13 +42,13 @@ struct mu_web_sessions {
 struct mu_web_sessions *
 mu_web_sessions_new(const char *socket)
 {
-    struct mu_web_sessions *people = calloc(1, sizeof(*people));
+    struct mu_web_sessions *session_table = calloc(1, sizeof(*session_table));
 
-    if (people) {
-        people->socket = socket;
-        (void)pthread_mutex_init(&people->lock, NULL);
+    if (session_table) {
+        session_table->socket = socket;
+        (void)pthread_mutex_init(&session_table->lock, NULL);
     }
-    return people;
+    return session_table;
 }
 
 static void
@@ -70,10 +70,10 @@ is_alive(const struct session *session)
 }
 
 static void
-sweep(struct mu_web_sessions *people, int64_t now_ms)
+sessions_expire(struct mu_web_sessions *session_table, int64_t now_ms)
 {
     for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
-        struct session *session = &people->sessions[i];
+        struct session *session = &session_table->sessions[i];
 
         if (session->process && (now_ms - session->asked_ms >= SILENCE_MS ||
                                  now_ms - session->began_ms >= SESSION_MS ||
@@ -85,7 +85,7 @@ sweep(struct mu_web_sessions *people, int64_t now_ms)
 
 /* Two secrets are compared to their end, wherever they differ. */
 static bool
-is_same(const char *a, const char *b)
+secrets_equal(const char *a, const char *b)
 {
     unsigned difference = 0;
 
@@ -100,13 +100,13 @@ is_same(const char *a, const char *b)
 
 /* The caller has the lock. */
 static struct session *
-session_find(struct mu_web_sessions *people, const char *secret)
+session_find(struct mu_web_sessions *session_table, const char *secret)
 {
-    sweep(people, mu_clock_now().ms);
+    sessions_expire(session_table, mu_clock_now().ms);
     for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
-        struct session *session = &people->sessions[i];
+        struct session *session = &session_table->sessions[i];
 
-        if (session->process && is_same(session->person.secret, secret)) {
+        if (session->process && secrets_equal(session->web_user.secret, secret)) {
             return session;
         }
     }
@@ -130,17 +130,17 @@ secret_make(char secret[MU_WEB_SESSIONS_SECRET_SIZE])
 /* Frees the least recently used session of the user who has most, unless each has only
  * one. The caller has the lock. */
 static struct session *
-session_evict(struct mu_web_sessions *people)
+session_evict(struct mu_web_sessions *session_table)
 {
     struct session *victim = NULL;
     unsigned most = 1;
 
     for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
-        struct session *session = &people->sessions[i];
+        struct session *session = &session_table->sessions[i];
         unsigned count = 0;
 
         for (unsigned k = 0; k < SESSIONS_COUNT_MAX; k++) {
-            count += strcmp(people->sessions[k].person.name, session->person.name) == 0;
+            count += strcmp(session_table->sessions[k].web_user.name, session->web_user.name) == 0;
         }
         if (count > most || (victim && count == most && session->asked_ms < victim->asked_ms)) {
             victim = session;
@@ -155,35 +155,35 @@ session_evict(struct mu_web_sessions *people)
 
 /* Gives the process to a session. -EAGAIN when there are too many. */
 static int
-session_begin(struct mu_web_sessions *people, struct mu_connection *process,
-              const struct mu_web_person *person)
+session_start(struct mu_web_sessions *session_table, struct mu_connection *process,
+              const struct mu_web_user *web_user)
 {
     struct session *free_one = NULL;
     int64_t now_ms = mu_clock_now().ms;
 
-    (void)pthread_mutex_lock(&people->lock);
-    sweep(people, now_ms);
+    (void)pthread_mutex_lock(&session_table->lock);
+    sessions_expire(session_table, now_ms);
     for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
-        if (!people->sessions[i].process) {
-            free_one = &people->sessions[i];
+        if (!session_table->sessions[i].process) {
+            free_one = &session_table->sessions[i];
         }
     }
     if (!free_one) {
-        free_one = session_evict(people);
+        free_one = session_evict(session_table);
     }
     if (free_one) {
         *free_one = (struct session){.process = process,
-                                     .person = *person,
+                                     .web_user = *web_user,
                                      .began_ms = now_ms,
                                      .asked_ms = now_ms};
     }
-    (void)pthread_mutex_unlock(&people->lock);
+    (void)pthread_mutex_unlock(&session_table->lock);
     return free_one ? 0 : -EAGAIN;
 }
 
 /* Takes the name out of the answer to a login, or the sentence that refuses it. */
 static int
-answer_read(const char *text, struct mu_web_person *person, struct mu_errbuf *err)
+answer_read(const char *text, struct mu_web_user *web_user, struct mu_errbuf *err)
 {
     json_t *answer = json_loads(text, 0, NULL);
     const json_t *error = json_object_get(answer, "error");
@@ -191,7 +191,7 @@ answer_read(const char *text, struct mu_web_person *person, struct mu_errbuf *er
     const char *why = mu_field_text(error, "text");
 
     if (name) {
-        mu_text_format(person->name, sizeof(person->name), "%s", name);
+        mu_text_format(web_user->name, sizeof(web_user->name), "%s", name);
     } else {
         mu_errbuf_set(err, "%s",
                       why ? why
@@ -203,14 +203,14 @@ answer_read(const char *text, struct mu_web_person *person, struct mu_errbuf *er
 }
 
 int
-mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
-                      struct mu_web_person *ret_person, struct mu_errbuf *err)
+mu_web_sessions_log_in(struct mu_web_sessions *session_table, const json_t *request,
+                      struct mu_web_user *ret_user, struct mu_errbuf *err)
 {
-    struct mu_web_person person = {0};
+    struct mu_web_user web_user = {0};
     struct mu_connection *process = NULL;
     char *text = json_dumps(request, JSON_COMPACT);
     char *answer = NULL;
-    int error = text ? mu_connection_open(people->socket, CONNECT_MS, &process, err)
+    int error = text ? mu_connection_open(session_table->socket, CONNECT_MS, &process, err)
                      : -ENOMEM;
 
     if (!error) {
@@ -221,15 +221,15 @@ mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
         mu_errbuf_set(err, "the login service is unavailable; on the node, run "
                            "\"systemctl status muster-web-login.socket\"");
     } else {
-        error = answer_read(answer, &person, err);
+        error = answer_read(answer, &web_user, err);
     }
     if (text) {
         explicit_bzero(text, strlen(text));
     }
     free(text);
     free(answer);
-    if (!error && (secret_make(person.secret) || secret_make(person.guard) ||
-                   session_begin(people, process, &person))) {
+    if (!error && (secret_make(web_user.secret) || secret_make(web_user.guard) ||
+                   session_start(session_table, process, &web_user))) {
         mu_errbuf_set(err, "too many sessions; try again later");
         error = -EAGAIN;
     }
@@ -237,44 +237,44 @@ mu_web_sessions_enter(struct mu_web_sessions *people, const json_t *request,
         mu_connection_close(process);
         return error;
     }
-    *ret_person = person;
+    *ret_user = web_user;
     return 0;
 }
 
 bool
-mu_web_sessions_find(struct mu_web_sessions *people, const char *secret,
-                     struct mu_web_person *ret_person)
+mu_web_sessions_find(struct mu_web_sessions *session_table, const char *secret,
+                     struct mu_web_user *ret_user)
 {
     struct session *session;
     bool is_found;
 
-    (void)pthread_mutex_lock(&people->lock);
-    session = session_find(people, secret);
+    (void)pthread_mutex_lock(&session_table->lock);
+    session = session_find(session_table, secret);
     is_found = session != NULL;
     if (session) {
         session->asked_ms = mu_clock_now().ms;
-        *ret_person = session->person;
+        *ret_user = session->web_user;
     }
-    (void)pthread_mutex_unlock(&people->lock);
+    (void)pthread_mutex_unlock(&session_table->lock);
     return is_found;
 }
 
 void
-mu_web_sessions_leave(struct mu_web_sessions *people, const struct mu_web_person *person)
+mu_web_sessions_log_out(struct mu_web_sessions *session_table, const struct mu_web_user *web_user)
 {
     struct session *session;
 
-    (void)pthread_mutex_lock(&people->lock);
-    session = session_find(people, person->secret);
+    (void)pthread_mutex_lock(&session_table->lock);
+    session = session_find(session_table, web_user->secret);
     if (session) {
         session_end(session);
     }
-    (void)pthread_mutex_unlock(&people->lock);
+    (void)pthread_mutex_unlock(&session_table->lock);
 }
 
 /* Hands 'fd' to the process of a session. */
 static int
-socket_give(int to, int fd)
+socket_pass(int to, int fd)
 {
     char byte = 0;
     struct iovec bytes = {&byte, 1};
@@ -297,7 +297,7 @@ socket_give(int to, int fd)
 
 /* A new socket with the person's process at its other end. */
 static int
-process_reach(struct mu_web_sessions *people, const struct mu_web_person *person,
+process_connect(struct mu_web_sessions *session_table, const struct mu_web_user *web_user,
               struct mu_connection **ret_ipc)
 {
     int ends[2];
@@ -307,12 +307,12 @@ process_reach(struct mu_web_sessions *people, const struct mu_web_person *person
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
         return -errno;
     }
-    (void)pthread_mutex_lock(&people->lock);
-    session = session_find(people, person->secret);
+    (void)pthread_mutex_lock(&session_table->lock);
+    session = session_find(session_table, web_user->secret);
     if (session) {
-        error = socket_give(mu_connection_get_fd(session->process), ends[1]);
+        error = socket_pass(mu_connection_get_fd(session->process), ends[1]);
     }
-    (void)pthread_mutex_unlock(&people->lock);
+    (void)pthread_mutex_unlock(&session_table->lock);
     (void)close(ends[1]);
     if (error) {
         (void)close(ends[0]);
@@ -322,11 +322,11 @@ process_reach(struct mu_web_sessions *people, const struct mu_web_person *person
 }
 
 int
-mu_web_sessions_ask(struct mu_web_sessions *people, const struct mu_web_person *person,
+mu_web_sessions_request(struct mu_web_sessions *session_table, const struct mu_web_user *web_user,
                     const char *request, char **ret_answer, struct mu_errbuf *err)
 {
     struct mu_connection *ipc = NULL;
-    int error = process_reach(people, person, &ipc);
+    int error = process_connect(session_table, web_user, &ipc);
 
     if (!error) {
         error = mu_connection_request(ipc, request, ANSWER_MS, ret_answer, err);

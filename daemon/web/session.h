@@ -22,7 +22,7 @@ enum { MU_WEB_SESSIONS_SECRET_SIZE = 48 };
 struct mu_web_sessions;
 
 /* Who asks; a copy. */
-struct mu_web_person {
+struct mu_web_user {
     char secret[MU_WEB_SESSIONS_SECRET_SIZE]; /* Identifies the session. */
     char guard[MU_WEB_SESSIONS_SECRET_SIZE];  /* Is sent only at login; a POST with the
                                                cookie must repeat it. */
@@ -34,24 +34,24 @@ struct mu_web_sessions *mu_web_sessions_new(const char *socket);
 
 /* Begins a session for {"user": ..., "password": ..., "from": ...}. 0, -EACCES, or
  * another negative errno, with a sentence. */
-MU_NODISCARD int mu_web_sessions_enter(struct mu_web_sessions *people,
+MU_NODISCARD int mu_web_sessions_log_in(struct mu_web_sessions *session_table,
                                        const json_t *request,
-                                       struct mu_web_person *ret_person,
+                                       struct mu_web_user *ret_user,
                                        struct mu_errbuf *err);
 
 /* Finds who has 'secret'. */
-MU_NODISCARD bool mu_web_sessions_find(struct mu_web_sessions *people, const char *secret,
-                                       struct mu_web_person *ret_person);
+MU_NODISCARD bool mu_web_sessions_find(struct mu_web_sessions *session_table, const char *secret,
+                                       struct mu_web_user *ret_user);
 
 /* Makes the person's process do 'request'. It and '*ret_answer', which is on the heap, are
  * JSON text. 0 or negative errno, with a sentence. */
-MU_NODISCARD int mu_web_sessions_ask(struct mu_web_sessions *people,
-                                     const struct mu_web_person *person,
+MU_NODISCARD int mu_web_sessions_request(struct mu_web_sessions *session_table,
+                                     const struct mu_web_user *web_user,
                                      const char *request, char **ret_answer,
                                      struct mu_errbuf *err);
 
 /* Ends the person's session. */
-void mu_web_sessions_leave(struct mu_web_sessions *people,
-                           const struct mu_web_person *person);
+void mu_web_sessions_log_out(struct mu_web_sessions *session_table,
+                           const struct mu_web_user *web_user);
 
 #endif /* MU_DAEMON_WEB_SESSION_H */

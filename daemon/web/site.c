@@ -27,7 +27,7 @@ enum {
 };
 
 struct mu_web_site {
-    struct mu_web_sessions *people;
+    struct mu_web_sessions *session_table;
     struct mu_web_watch *watch;
     pthread_mutex_t lock; /* Of the rates. */
     struct mu_web_rate logins;   /* By address. */
@@ -40,7 +40,7 @@ struct route {
     bool is_for_all; /* Else a session is needed. */
     enum MHD_Result (*answer)(struct mu_web_site *site,
                               const struct mu_web_request *request,
-                              const struct mu_web_person *person);
+                              const struct mu_web_user *web_user);
 };
 
 /* ---- Answers -------------------------------------------------------------------- */
@@ -80,15 +80,15 @@ send_error(const struct mu_web_request *request, unsigned status, const char *te
 static const char log_in_first[] = "authentication required";
 
 static enum MHD_Result
-send_ask_text(const struct mu_web_site *site, const struct mu_web_request *request,
-              const struct mu_web_person *person, const char *question)
+forward_request_text(const struct mu_web_site *site, const struct mu_web_request *request,
+              const struct mu_web_user *web_user, const char *question)
 {
     struct mu_errbuf err = {0};
-    struct mu_web_person current;
+    struct mu_web_user current;
     char *answer = NULL;
-    int error = mu_web_sessions_ask(site->people, person, question, &answer, &err);
+    int error = mu_web_sessions_request(site->session_table, web_user, question, &answer, &err);
 
-    if (error && !mu_web_sessions_find(site->people, person->secret, &current)) {
+    if (error && !mu_web_sessions_find(site->session_table, web_user->secret, &current)) {
         return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
     }
     if (error) {
@@ -99,12 +99,12 @@ send_ask_text(const struct mu_web_site *site, const struct mu_web_request *reque
 
 /* Takes the reference to 'question', which is null if an argument was not UTF-8. */
 static enum MHD_Result
-send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
-         const struct mu_web_person *person, json_t *question)
+forward_request(const struct mu_web_site *site, const struct mu_web_request *request,
+         const struct mu_web_user *web_user, json_t *question)
 {
     char *text = json_dumps(question, JSON_COMPACT);
     enum MHD_Result result =
-        text ? send_ask_text(site, request, person, text)
+        text ? forward_request_text(site, request, web_user, text)
              : send_error(request, MHD_HTTP_BAD_REQUEST, "invalid request: expected UTF-8 text");
 
     json_decref(question);
@@ -113,14 +113,14 @@ send_ask(const struct mu_web_site *site, const struct mu_web_request *request,
 }
 
 static const char *
-argument(const struct mu_web_request *request, const char *name)
+get_argument(const struct mu_web_request *request, const char *name)
 {
     return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND,
                                        name);
 }
 
 static const char *
-header(const struct mu_web_request *request, const char *name)
+get_header(const struct mu_web_request *request, const char *name)
 {
     const char *value =
         MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
@@ -133,71 +133,71 @@ header(const struct mu_web_request *request, const char *name)
 /* What the person may do. */
 static enum MHD_Result
 answer_hello(struct mu_web_site *site, const struct mu_web_request *request,
-             const struct mu_web_person *person)
+             const struct mu_web_user *web_user)
 {
-    return send_ask(site, request, person,
+    return forward_request(site, request, web_user,
                     json_pack("{s:{s:s}}", "ask", "request", "hello"));
 }
 
 static enum MHD_Result
 answer_status(struct mu_web_site *site, const struct mu_web_request *request,
-              const struct mu_web_person *person)
+              const struct mu_web_user *web_user)
 {
-    return send_ask(site, request, person,
+    return forward_request(site, request, web_user,
                     json_pack("{s:{s:s}}", "ask", "request", "status"));
 }
 
 static enum MHD_Result
 answer_history(struct mu_web_site *site, const struct mu_web_request *request,
-               const struct mu_web_person *person)
+               const struct mu_web_user *web_user)
 {
-    return send_ask(site, request, person,
+    return forward_request(site, request, web_user,
                     json_pack("{s:{s:s, s:i}}", "ask", "request", "history", "limit",
                               60));
 }
 
 static enum MHD_Result
 answer_timeline(struct mu_web_site *site, const struct mu_web_request *request,
-                const struct mu_web_person *person)
+                const struct mu_web_user *web_user)
 {
-    return send_ask(site, request, person,
+    return forward_request(site, request, web_user,
                     json_pack("{s:{s:s, s:s*}}", "ask", "request", "timeline", "id",
-                              argument(request, "id")));
+                              get_argument(request, "id")));
 }
 
 static enum MHD_Result
 answer_why(struct mu_web_site *site, const struct mu_web_request *request,
-           const struct mu_web_person *person)
+           const struct mu_web_user *web_user)
 {
-    return send_ask(site, request, person,
+    return forward_request(site, request, web_user,
                     json_pack("{s:s, s:s*}", "do", "why", "resource",
-                              argument(request, "resource")));
+                              get_argument(request, "resource")));
 }
 
 static enum MHD_Result
 answer_audit(struct mu_web_site *site, const struct mu_web_request *request,
-             const struct mu_web_person *person)
+             const struct mu_web_user *web_user)
 {
-    return send_ask(site, request, person, json_pack("{s:s}", "do", "audit"));
+    return forward_request(site, request, web_user, json_pack("{s:s}", "do", "audit"));
 }
 
 static enum MHD_Result
-answer_me(struct mu_web_site *site, const struct mu_web_request *request,
-          const struct mu_web_person *person)
+answer_current_user(struct mu_web_site *site, const struct mu_web_request *request,
+          const struct mu_web_user *web_user)
 {
     static const char question[] = "{\"ask\":{\"request\":\"hello\"}}";
-    struct mu_web_person current;
+    struct mu_web_user current;
     struct mu_errbuf err = {0};
     char *answer = NULL;
 
     /* Any request makes the user's process check the account. */
-    (void)!mu_web_sessions_ask(site->people, person, question, &answer, &err);
+    (void)!mu_web_sessions_request(site->session_table, web_user, question, &answer, &err);
     free(answer);
-    if (!mu_web_sessions_find(site->people, person->secret, &current)) {
+    if (!mu_web_sessions_find(site->session_table, web_user->secret, &current)) {
         return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
     }
     return send_json(request, MHD_HTTP_OK,
-                     json_pack("{s:s, s:s, s:I}", "user", person->name, "version",
+                     json_pack("{s:s, s:s, s:I}", "user", web_user->name, "version",
                                PACKAGE_VERSION, "seen",
                                (json_int_t)mu_web_watch_wait(site->watch, 0, 0)),
                      NULL);
@@ -207,7 +207,7 @@ answer_me(struct mu_web_site *site, const struct mu_web_request *request,
 
 struct stream {
     struct mu_web_site *site;
-    struct mu_web_person person;
+    struct mu_web_user web_user;
     uint64_t seen;
 };
 
@@ -220,11 +220,11 @@ stream_read(void *user, uint64_t position, char *buffer, size_t size)
     static const char changed[] = "data: changed\n\n";
     bool is_new = now != stream->seen;
     size_t length = (is_new ? sizeof(changed) : sizeof(here)) - 1;
-    struct mu_web_person person;
+    struct mu_web_user web_user;
 
     (void)position;
     if (length > size ||
-        !mu_web_sessions_find(stream->site->people, stream->person.secret, &person)) {
+        !mu_web_sessions_find(stream->site->session_table, stream->web_user.secret, &web_user)) {
         return MHD_CONTENT_READER_END_OF_STREAM;
     }
     stream->seen = now;
@@ -240,16 +240,16 @@ stream_free(void *user)
 
 static enum MHD_Result
 answer_events(struct mu_web_site *site, const struct mu_web_request *request,
-              const struct mu_web_person *person)
+              const struct mu_web_user *web_user)
 {
     struct stream *stream = calloc(1, sizeof(*stream));
-    const char *seen = argument(request, "seen");
+    const char *seen = get_argument(request, "seen");
     struct MHD_Response *response;
 
     if (!stream) {
         return MHD_NO;
     }
-    *stream = (struct stream){.site = site, .person = *person};
+    *stream = (struct stream){.site = site, .web_user = *web_user};
     if (seen) {
         stream->seen = strtoull(seen, NULL, 10);
     }
@@ -283,7 +283,7 @@ is_within_rate(struct mu_web_site *site, struct mu_web_rate *rate, const char *n
 
 /* Wipes a text that must not be found in memory later. */
 static void
-forget(const json_t *text)
+wipe_secret(const json_t *text)
 {
     union {
         const char *given;
@@ -297,7 +297,7 @@ forget(const json_t *text)
 static const char *
 cookie_name(const struct mu_web_request *request, char name[COOKIE_NAME_SIZE])
 {
-    const char *colon = strrchr(header(request, "Host"), ':');
+    const char *colon = strrchr(get_header(request, "Host"), ':');
     bool has_port = colon && !strchr(colon, ']');
 
     mu_text_format(name, COOKIE_NAME_SIZE, "muster-%u",
@@ -318,38 +318,38 @@ cookie_end(const struct mu_web_request *request)
 
 /* The page asks for a token, because a browser sends cookies to every port of a host. */
 static enum MHD_Result
-send_session(const struct mu_web_request *request, const struct mu_web_person *person,
+send_session(const struct mu_web_request *request, const struct mu_web_user *web_user,
              bool wants_token)
 {
     char name[COOKIE_NAME_SIZE];
     char text[160];
     const char *const headers[] = {"Set-Cookie", text, NULL};
-    json_t *answer = json_pack("{s:s, s:s}", "user", person->name, "guard", person->guard);
+    json_t *answer = json_pack("{s:s, s:s}", "user", web_user->name, "guard", web_user->guard);
 
     if (wants_token) {
-        mu_text_format(text, sizeof(text), "%s.%s", person->secret, person->guard);
+        mu_text_format(text, sizeof(text), "%s.%s", web_user->secret, web_user->guard);
         (void)json_object_set_new(answer, "token", json_string(text));
         return send_json(request, MHD_HTTP_OK, answer, NULL);
     }
-    mu_text_format(text, sizeof(text), "%s=%s%s", cookie_name(request, name), person->secret,
+    mu_text_format(text, sizeof(text), "%s=%s%s", cookie_name(request, name), web_user->secret,
                    cookie_end(request));
     return send_json(request, MHD_HTTP_OK, answer, headers);
 }
 
 static enum MHD_Result
 answer_login(struct mu_web_site *site, const struct mu_web_request *request,
-             const struct mu_web_person *person)
+             const struct mu_web_user *web_user)
 {
     json_t *body = json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
     const json_t *user = json_object_get(body, "user");
     const json_t *password = json_object_get(body, "password");
-    struct mu_web_person entered;
+    struct mu_web_user entered;
     struct mu_errbuf err = {0};
     bool wants_token = mu_field_is_true(body, "token");
     json_t *login;
     int error;
 
-    (void)person;
+    (void)web_user;
     if (!json_is_string(user) || !json_is_string(password)) {
         json_decref(body);
         return send_error(request, MHD_HTTP_BAD_REQUEST,
@@ -363,8 +363,8 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
     }
     login = json_pack("{s:O, s:O, s:s}", "user", user, "password", password, "from",
                       request->address);
-    error = mu_web_sessions_enter(site->people, login, &entered, &err);
-    forget(password);
+    error = mu_web_sessions_log_in(site->session_table, login, &entered, &err);
+    wipe_secret(password);
     json_decref(login);
     json_decref(body);
     if (error) {
@@ -378,7 +378,7 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
 
 static enum MHD_Result
 answer_logout(struct mu_web_site *site, const struct mu_web_request *request,
-              const struct mu_web_person *person)
+              const struct mu_web_user *web_user)
 {
     char name[COOKIE_NAME_SIZE];
     char cookie[128];
@@ -386,13 +386,13 @@ answer_logout(struct mu_web_site *site, const struct mu_web_request *request,
 
     mu_text_format(cookie, sizeof(cookie), "%s=; Max-Age=0%s", cookie_name(request, name),
                    cookie_end(request));
-    mu_web_sessions_leave(site->people, person);
+    mu_web_sessions_log_out(site->session_table, web_user);
     return send_json(request, MHD_HTTP_OK, json_object(), headers);
 }
 
 static enum MHD_Result
-answer_do(struct mu_web_site *site, const struct mu_web_request *request,
-          const struct mu_web_person *person)
+answer_action(struct mu_web_site *site, const struct mu_web_request *request,
+          const struct mu_web_user *web_user)
 {
     /* Parsing multiplies the size of a body, so a large one is left to the user's process. */
     bool is_large = strnlen(request->body, MU_WEB_SERVER_BODY_SIZE + 1) > MU_WEB_SERVER_BODY_SIZE;
@@ -403,13 +403,13 @@ answer_do(struct mu_web_site *site, const struct mu_web_request *request,
     if (!is_large && !has_verb) {
         return send_error(request, MHD_HTTP_BAD_REQUEST, "invalid request: missing field \"do\"");
     }
-    return send_ask_text(site, request, person, request->body);
+    return forward_request_text(site, request, web_user, request->body);
 }
 
 /* A read-only request of muster-api(7). */
 static enum MHD_Result
-answer_ask(struct mu_web_site *site, const struct mu_web_request *request,
-           const struct mu_web_person *person)
+answer_api_request(struct mu_web_site *site, const struct mu_web_request *request,
+           const struct mu_web_user *web_user)
 {
     json_t *body = json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
 
@@ -418,7 +418,7 @@ answer_ask(struct mu_web_site *site, const struct mu_web_request *request,
         return send_error(request, MHD_HTTP_BAD_REQUEST,
                           "invalid request: missing field \"request\"");
     }
-    return send_ask(site, request, person, json_pack("{s:o}", "ask", body));
+    return forward_request(site, request, web_user, json_pack("{s:o}", "ask", body));
 }
 
 /* ---- Who gets what -------------------------------------------------------------- */
@@ -426,9 +426,9 @@ answer_ask(struct mu_web_site *site, const struct mu_web_request *request,
 static const struct route routes[] = {
     {"/api/login", "POST", true, answer_login},
     {"/api/logout", "POST", false, answer_logout},
-    {"/api/do", "POST", false, answer_do},
-    {"/api/ask", "POST", false, answer_ask},
-    {"/api/me", "GET", false, answer_me},
+    {"/api/do", "POST", false, answer_action},
+    {"/api/ask", "POST", false, answer_api_request},
+    {"/api/me", "GET", false, answer_current_user},
     {"/api/hello", "GET", false, answer_hello},
     {"/api/status", "GET", false, answer_status},
     {"/api/history", "GET", false, answer_history},
@@ -453,54 +453,54 @@ cookie_value(const struct mu_web_request *request)
 /* Another service on the host might have received the cookie. It must not be able to pass
  * it off as a token, so the token includes the guard. */
 static bool
-find_by_token(struct mu_web_site *site, const char *token, struct mu_web_person *ret_person)
+find_by_token(struct mu_web_site *site, const char *token, struct mu_web_user *ret_user)
 {
     char secret[MU_WEB_SESSIONS_SECRET_SIZE];
     const char *dot = strchr(token, '.');
 
     return dot && mu_text_format(secret, sizeof(secret), "%.*s", (int)(dot - token), token) &&
-           mu_web_sessions_find(site->people, secret, ret_person) &&
-           strcmp(dot + 1, ret_person->guard) == 0;
+           mu_web_sessions_find(site->session_table, secret, ret_user) &&
+           strcmp(dot + 1, ret_user->guard) == 0;
 }
 
 static bool
-find_person(struct mu_web_site *site, const struct mu_web_request *request,
-            struct mu_web_person *ret_person)
+find_user(struct mu_web_site *site, const struct mu_web_request *request,
+            struct mu_web_user *ret_user)
 {
     const char *cookie = cookie_value(request);
-    const char *token = header(request, "X-Muster-Token");
+    const char *token = get_header(request, "X-Muster-Token");
 
-    return *token ? find_by_token(site, token, ret_person)
-                  : cookie && mu_web_sessions_find(site->people, cookie, ret_person);
+    return *token ? find_by_token(site, token, ret_user)
+                  : cookie && mu_web_sessions_find(site->session_table, cookie, ret_user);
 }
 
 size_t
 mu_web_site_body_size_max(void *context, const struct mu_web_request *request)
 {
-    struct mu_web_person person;
+    struct mu_web_user web_user;
 
     if (strcmp(request->path, "/api/do") != 0) {
         return MU_WEB_SERVER_BODY_SIZE;
     }
     /* A user whose session has expired must be told that, not that the body is too large. */
-    return find_person(context, request, &person) ? MU_WEB_ACTION_REQUEST_SIZE_MAX : 0;
+    return find_user(context, request, &web_user) ? MU_WEB_ACTION_REQUEST_SIZE_MAX : 0;
 }
 
 bool
 mu_web_site_is_exempt(void *context, const struct mu_web_request *request)
 {
-    struct mu_web_person person;
+    struct mu_web_user web_user;
 
-    return mu_web_page_has(request->path) || find_person(context, request, &person);
+    return mu_web_page_has(request->path) || find_user(context, request, &web_user);
 }
 
 enum MHD_Result
 mu_web_site_handle(void *context, const struct mu_web_request *request)
 {
     struct mu_web_site *site = context;
-    struct mu_web_person person = {0};
+    struct mu_web_user web_user = {0};
     const struct route *route = NULL;
-    const char *token = header(request, "X-Muster-Token");
+    const char *token = get_header(request, "X-Muster-Token");
     bool is_post = strcmp(request->method, "POST") == 0;
     bool is_known;
 
@@ -517,13 +517,13 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
         return send_error(request, MHD_HTTP_NOT_FOUND, "page not found");
     }
     /* A form of another site can send text, but not say that it is JSON. */
-    if (is_post && strcmp(header(request, "Content-Type"), "application/json") != 0) {
+    if (is_post && strcmp(get_header(request, "Content-Type"), "application/json") != 0) {
         return send_error(request, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE,
                           "unsupported content type; "
                           "expected application/json");
     }
-    is_known = find_person(site, request, &person);
-    if (is_known && !is_within_rate(site, &site->requests, person.name)) {
+    is_known = find_user(site, request, &web_user);
+    if (is_known && !is_within_rate(site, &site->requests, web_user.name)) {
         return send_error(request, MHD_HTTP_TOO_MANY_REQUESTS,
                           "too many requests; close some tabs, or try again later");
     }
@@ -532,26 +532,26 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
             return send_error(request, MHD_HTTP_UNAUTHORIZED, log_in_first);
         }
         if (is_post && !*token &&
-            strcmp(header(request, "X-Muster-Guard"), person.guard) != 0) {
+            strcmp(get_header(request, "X-Muster-Guard"), web_user.guard) != 0) {
             return send_error(request, MHD_HTTP_FORBIDDEN,
                               "missing or invalid X-Muster-Guard header; "
                               "reload the page");
         }
     }
-    return route->answer(site, request, &person);
+    return route->answer(site, request, &web_user);
 }
 
 /* ---- Life ----------------------------------------------------------------------- */
 
 struct mu_web_site *
-mu_web_site_new(struct mu_web_sessions *people, struct mu_web_watch *watch)
+mu_web_site_new(struct mu_web_sessions *session_table, struct mu_web_watch *watch)
 {
     struct mu_web_site *site = calloc(1, sizeof(*site));
 
     if (!site) {
         return NULL;
     }
-    site->people = people;
+    site->session_table = session_table;
     site->watch = watch;
     site->logins.tokens_max = LOGINS_BURST;
     site->logins.tokens_per_minute = LOGINS_PER_MINUTE;

@@ -15,7 +15,7 @@
 struct mu_web_site;
 
 /* Null when there is no memory. Both are borrowed. */
-struct mu_web_site *mu_web_site_new(struct mu_web_sessions *people,
+struct mu_web_site *mu_web_site_new(struct mu_web_sessions *session_table,
                                     struct mu_web_watch *watch);
 
 /* Handles a request; 'context' is a struct mu_web_site. */

@@ -20,7 +20,7 @@
 enum {
     ASK_MS = 5 * 1000,
     RETRY_MS = 1000,
-    SIGHT_CHECK_MS = 5 * 1000,
+    ACCESS_CHECK_MS = 5 * 1000,
     STATUS_FRESH_MS = 250, /* Many balancers ask at once: one question for all. */
     METRICS_MS = 20 * 1000,
     METRICS_WANTED_MS = 5 * 60 * 1000, /* After that nobody scrapes any more. */
@@ -56,7 +56,7 @@ struct mu_web_watch {
 /* ---- Changes ------------------------------------------------------------------- */
 
 static void
-tell_change(struct mu_web_watch *watch, bool is_certain)
+notify_change(struct mu_web_watch *watch, bool is_certain)
 {
     (void)pthread_mutex_lock(&watch->lock);
     *(is_certain ? &watch->changes : &watch->guesses) += 1;
@@ -74,7 +74,7 @@ wait_until(struct mu_web_watch *watch, int64_t deadline_ms)
 }
 
 static int64_t
-steady_ms(void)
+monotonic_ms(void)
 {
     return mu_clock_monotonic_us() / 1000;
 }
@@ -82,11 +82,11 @@ steady_ms(void)
 uint64_t
 mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen, int64_t timeout_ms)
 {
-    int64_t deadline_ms = steady_ms() + timeout_ms;
+    int64_t deadline_ms = monotonic_ms() + timeout_ms;
     uint64_t changes;
 
     (void)pthread_mutex_lock(&watch->lock);
-    while (watch->changes + watch->guesses == seen && steady_ms() < deadline_ms) {
+    while (watch->changes + watch->guesses == seen && monotonic_ms() < deadline_ms) {
         wait_until(watch, deadline_ms);
     }
     changes = watch->changes + watch->guesses;
@@ -127,7 +127,7 @@ is_refusal(const char *text)
 }
 
 static int
-sight_check(struct mu_connection *ipc, bool *ret_is_restricted)
+read_access_check(struct mu_connection *ipc, bool *ret_is_restricted)
 {
     struct mu_errbuf err = {0};
     char *text = NULL;
@@ -154,15 +154,15 @@ events_follow(struct mu_web_watch *watch, struct mu_connection *ipc)
         char *text = NULL;
 
         if (!error || is_restricted) {
-            tell_change(watch, !error);
+            notify_change(watch, !error);
         }
-        if (steady_ms() >= check_ms) {
-            if (sight_check(ipc, &is_restricted) < 0) {
+        if (monotonic_ms() >= check_ms) {
+            if (read_access_check(ipc, &is_restricted) < 0) {
                 return;
             }
-            check_ms = steady_ms() + SIGHT_CHECK_MS;
+            check_ms = monotonic_ms() + ACCESS_CHECK_MS;
         }
-        error = mu_connection_next_event(ipc, is_restricted ? RETRY_MS : SIGHT_CHECK_MS, &text,
+        error = mu_connection_next_event(ipc, is_restricted ? RETRY_MS : ACCESS_CHECK_MS, &text,
                                          &err);
         free(text);
     }
@@ -195,7 +195,7 @@ listen_run(void *user)
         }
         free(text);
         mu_connection_close(ipc);
-        tell_change(watch, true);
+        notify_change(watch, true);
         pause_ms(RETRY_MS);
     }
     return NULL;
@@ -274,11 +274,11 @@ status_refresh(struct mu_web_watch *watch)
 
 int
 mu_web_watch_ready(struct mu_web_watch *watch,
-                    const struct mu_web_ready_question *question,
-                    enum mu_web_ready_word *ret_word,
+                    const struct mu_web_ready_query *question,
+                    enum mu_web_ready_result *ret_word,
                     char text[MU_WEB_READY_TEXT_SIZE])
 {
-    struct mu_web_ready_question asked = *question;
+    struct mu_web_ready_query asked = *question;
     int error = 0;
 
     (void)pthread_mutex_lock(&watch->status_lock);
@@ -287,7 +287,7 @@ mu_web_watch_ready(struct mu_web_watch *watch,
         asked.node = watch->node;
     }
     if (watch->status) {
-        *ret_word = mu_web_ready_judge(watch->status, &asked, text);
+        *ret_word = mu_web_ready_evaluate(watch->status, &asked, text);
     } else {
         mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "%s", watch->trouble);
         error = -ENOTCONN;
@@ -361,15 +361,15 @@ metrics_take(struct mu_web_watch *watch, struct mu_web_run_answer *answer,
         answer->out = NULL;
     }
     mu_text_format(watch->metrics_trouble, sizeof(watch->metrics_trouble), "%.*s",
-                   answer->said ? (int)strcspn(answer->said, "\n") : 0,
-                   answer->said ? answer->said : "");
+                   answer->messages ? (int)strcspn(answer->messages, "\n") : 0,
+                   answer->messages ? answer->messages : "");
     watch->metrics_changes = changes;
-    watch->metrics_ms = steady_ms();
+    watch->metrics_ms = monotonic_ms();
     watch->metrics_runs++;
     (void)pthread_cond_broadcast(&watch->changed);
     (void)pthread_mutex_unlock(&watch->lock);
     free(answer->out);
-    free(answer->said);
+    free(answer->messages);
 }
 
 static void *
@@ -385,14 +385,14 @@ metrics_run(void *user)
         int64_t took_ms;
 
         (void)pthread_mutex_lock(&watch->lock);
-        while (!is_due(watch, steady_ms())) {
-            wait_until(watch, steady_ms() + METRICS_AGE_MS);
+        while (!is_due(watch, monotonic_ms())) {
+            wait_until(watch, monotonic_ms() + METRICS_AGE_MS);
         }
         changes = watch->changes;
         (void)pthread_mutex_unlock(&watch->lock);
-        began_ms = steady_ms();
+        began_ms = monotonic_ms();
         (void)!mu_web_run(words, NULL, METRICS_MS, &answer); /* Its code tells. */
-        took_ms = steady_ms() - began_ms;
+        took_ms = monotonic_ms() - began_ms;
         metrics_take(watch, &answer, changes);
         pause_ms(pause_after(answer.code, took_ms));
     }
@@ -403,7 +403,7 @@ char *
 mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
                      char text[MU_WEB_READY_TEXT_SIZE])
 {
-    int64_t now_ms = steady_ms();
+    int64_t now_ms = monotonic_ms();
     int64_t deadline_ms = now_ms + METRICS_MS;
     bool is_old;
     uint64_t runs;
@@ -420,7 +420,7 @@ mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
     runs = watch->metrics_runs;
     if (watch->waiters_count < METRICS_WAITERS_MAX) {
         watch->waiters_count++;
-        while (is_old && watch->metrics_runs == runs && steady_ms() < deadline_ms) {
+        while (is_old && watch->metrics_runs == runs && monotonic_ms() < deadline_ms) {
             wait_until(watch, deadline_ms);
         }
         watch->waiters_count--;

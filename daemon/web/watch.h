@@ -28,8 +28,8 @@ uint64_t mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen,
 /* Answers a question about health; of the node "local" it is this one. -ENOTCONN when
  * musterd does not answer or refuses, with a sentence in 'text'. */
 MU_NODISCARD int mu_web_watch_ready(struct mu_web_watch *watch,
-                                     const struct mu_web_ready_question *question,
-                                     enum mu_web_ready_word *ret_word,
+                                     const struct mu_web_ready_query *question,
+                                     enum mu_web_ready_result *ret_word,
                                      char text[MU_WEB_READY_TEXT_SIZE]);
 
 /* Returns the newest metrics, on the heap; null when there are none or musterd does not

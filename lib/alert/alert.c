@@ -9,7 +9,7 @@
 #include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "model/peer_words.h"
+#include "model/pcmk_names.h"
 #include "wire/list.h"
 
 enum {
@@ -17,10 +17,10 @@ enum {
     /* The number of the peer's "generic error", as its tools return it. */
     FENCING_FAILED_RC = -201,
     /* Agents take seconds after each failover to choose whom to promote. */
-    VACANT_MS = 60 * 1000,
+    NO_PRIMARY_MS = 60 * 1000,
 };
 
-struct look {
+struct scan {
     struct mu_alert_seen *seen;
     const struct mu_state *state;
     uint32_t node_id;
@@ -38,7 +38,7 @@ struct draft {
 /* ---- Events --------------------------------------------------------------- */
 
 static struct draft
-draft_begin(struct mu_arena *arena)
+draft_init(struct mu_arena *arena)
 {
     return (struct draft){arena, mu_arena_new(arena, struct mu_pair, FACTS_COUNT_MAX), 0};
 }
@@ -68,9 +68,9 @@ draft_end(const struct draft *draft, enum mu_alert_kind kind,
 }
 
 static struct mu_alert_event *
-emit(struct look *look, struct mu_alert_event event)
+emit(struct scan *scan, struct mu_alert_event event)
 {
-    struct mu_alert_event *added = mu_vec_add(look->arena, &look->events);
+    struct mu_alert_event *added = mu_vec_add(scan->arena, &scan->events);
 
     *added = event;
     return added;
@@ -111,7 +111,7 @@ struct mu_alert_event
 mu_alert_describe_node(const struct mu_state_node *node, bool is_member,
                        struct mu_arena *arena)
 {
-    struct draft draft = draft_begin(arena);
+    struct draft draft = draft_init(arena);
 
     draft_text(&draft, "node", node->name);
     draft_number(&draft, "nodeid", node->id);
@@ -120,11 +120,11 @@ mu_alert_describe_node(const struct mu_state_node *node, bool is_member,
 }
 
 static void
-look_at_nodes(struct look *look)
+scan_nodes(struct scan *scan)
 {
-    const struct mu_state *state = look->state;
-    struct mu_alert_seen *seen = look->seen;
-    uint32_t *members = mu_arena_new(look->arena, uint32_t, state->nodes_count + 1);
+    const struct mu_state *state = scan->state;
+    struct mu_alert_seen *seen = scan->seen;
+    uint32_t *members = mu_arena_new(scan->arena, uint32_t, state->nodes_count + 1);
     uint32_t count = 0;
     bool is_changed = false;
 
@@ -134,7 +134,7 @@ look_at_nodes(struct look *look)
         bool is = node_is_member(node, was);
 
         if (is != was) {
-            emit(look, mu_alert_describe_node(node, is, look->arena));
+            emit(scan, mu_alert_describe_node(node, is, scan->arena));
             is_changed = true;
         }
         if (is) {
@@ -173,7 +173,7 @@ mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fenc
 {
     const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
     const struct mu_state_node *by = mu_state_find_node(state, fence->executor_id);
-    struct draft draft = draft_begin(arena);
+    struct draft draft = draft_init(arena);
     const char *name = target ? target->name : "?";
 
     draft_text(&draft, "node", name);
@@ -193,12 +193,12 @@ mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fenc
 }
 
 static void
-look_at_fences(struct look *look)
+scan_fencings(struct scan *scan)
 {
-    const struct mu_state *state = look->state;
-    struct mu_alert_seen *seen = look->seen;
+    const struct mu_state *state = scan->state;
+    struct mu_alert_seen *seen = scan->seen;
     struct mu_alert_seen_fence *fences =
-        mu_arena_new(look->arena, struct mu_alert_seen_fence, state->fences_count + 1);
+        mu_arena_new(scan->arena, struct mu_alert_seen_fence, state->fences_count + 1);
     uint32_t next = 0;
     uint32_t count = 0;
     bool is_changed = false;
@@ -210,11 +210,11 @@ look_at_fences(struct look *look)
 
         now.is_done = fence->state == MU_FENCE_DONE;
         now.rounds = fence->rounds;
-        if (seen->has_looked && now.rounds > before.rounds) {
-            emit(look, mu_alert_describe_fence(state, fence, false, look->arena));
+        if (seen->has_scanned && now.rounds > before.rounds) {
+            emit(scan, mu_alert_describe_fence(state, fence, false, scan->arena));
         }
-        if (seen->has_looked && now.is_done && !before.is_done) {
-            emit(look, mu_alert_describe_fence(state, fence, true, look->arena));
+        if (seen->has_scanned && now.is_done && !before.is_done) {
+            emit(scan, mu_alert_describe_fence(state, fence, true, scan->arena));
         }
         is_changed = is_changed || now.rounds != before.rounds ||
                      now.is_done != before.is_done;
@@ -230,17 +230,17 @@ look_at_fences(struct look *look)
 /* ---- Attributes ----------------------------------------------------------- */
 
 static void
-tell_attribute(struct look *look, const struct mu_state_node *node,
+emit_attribute_event(struct scan *scan, const struct mu_state_node *node,
                const char *name, const char *value)
 {
-    struct draft draft = draft_begin(look->arena);
+    struct draft draft = draft_init(scan->arena);
 
     draft_text(&draft, "node", node->name);
     draft_number(&draft, "nodeid", node->id);
     draft_text(&draft, "attribute_name", name);
     draft_text(&draft, "attribute_value", value);
-    emit(look, draft_end(&draft, MU_ALERT_ATTRIBUTE, MU_ALERT_INFO))->attribute =
-        mu_arena_strdup(look->arena, name);
+    emit(scan, draft_end(&draft, MU_ALERT_ATTRIBUTE, MU_ALERT_INFO))->attribute =
+        mu_arena_strdup(scan->arena, name);
 }
 
 /* Both lists are sorted by name. */
@@ -248,7 +248,7 @@ struct mu_alert_events
 mu_alert_compare_attributes(const struct mu_alert_seen *seen, const struct mu_state_node *node,
                             struct mu_pair **known, uint32_t *known_count, struct mu_arena *arena)
 {
-    struct look look = {.arena = arena};
+    struct scan scan = {.arena = arena};
     uint32_t count = node->attributes_count;
     uint32_t before = 0;
     uint32_t now = 0;
@@ -260,14 +260,14 @@ mu_alert_compare_attributes(const struct mu_alert_seen *seen, const struct mu_st
                                                       (*known)[before].name);
 
         if (order > 0) {
-            tell_attribute(&look, node, (*known)[before].name, "");
+            emit_attribute_event(&scan, node, (*known)[before].name, "");
         } else if (order < 0 || strcmp(node->attributes[now].value, (*known)[before].value) != 0) {
-            tell_attribute(&look, node, node->attributes[now].name, node->attributes[now].value);
+            emit_attribute_event(&scan, node, node->attributes[now].name, node->attributes[now].value);
         }
         before += order >= 0;
         now += order <= 0;
     }
-    if (look.events.count > 0) {
+    if (scan.events.count > 0) {
         *known = mu_arena_new(seen->arena, struct mu_pair, count);
         *known_count = count;
         for (uint32_t i = 0; i < count; i++) {
@@ -275,22 +275,22 @@ mu_alert_compare_attributes(const struct mu_alert_seen *seen, const struct mu_st
                                            mu_arena_strdup(seen->arena, node->attributes[i].value)};
         }
     }
-    return (struct mu_alert_events){look.events.items, (uint32_t)look.events.count};
+    return (struct mu_alert_events){scan.events.items, (uint32_t)scan.events.count};
 }
 
 static void
-look_at_attributes(struct look *look)
+scan_attributes(struct scan *scan)
 {
-    const struct mu_state_node *node = mu_state_find_node(look->state, look->node_id);
-    struct mu_alert_seen *seen = look->seen;
+    const struct mu_state_node *node = mu_state_find_node(scan->state, scan->node_id);
+    struct mu_alert_seen *seen = scan->seen;
     struct mu_alert_events events = {0};
 
     if (node) {
         events = mu_alert_compare_attributes(seen, node, &seen->attributes,
-                                             &seen->attributes_count, look->arena);
+                                             &seen->attributes_count, scan->arena);
     }
-    for (uint32_t i = 0; i < events.count && seen->has_looked; i++) {
-        emit(look, events.items[i]);
+    for (uint32_t i = 0; i < events.count && seen->has_scanned; i++) {
+        emit(scan, events.items[i]);
     }
 }
 
@@ -307,13 +307,13 @@ run_find(struct mu_alert_seen *seen, const struct mu_state_history *row)
 
 /* Forgets how operations of a resource ended: it is another one now. */
 static void
-runs_forget(struct mu_alert_seen *seen, const char *resource)
+results_clear(struct mu_alert_seen *seen, const char *resource)
 {
     MU_KEEP_IF(run, seen->runs, seen->runs_count, strcmp(run->resource, resource) != 0);
 }
 
 static void
-run_remember(struct mu_alert_seen *seen, const struct mu_state_history *row,
+result_record(struct mu_alert_seen *seen, const struct mu_state_history *row,
              int32_t rc)
 {
     struct mu_alert_seen_run *run = run_find(seen, row);
@@ -334,7 +334,7 @@ run_remember(struct mu_alert_seen *seen, const struct mu_state_history *row,
  * that begins anew looks at everything again: what it finds as it was is no
  * event. */
 static bool
-run_is_news(struct mu_alert_seen *seen, const struct mu_state_history *row)
+is_new_result(struct mu_alert_seen *seen, const struct mu_state_history *row)
 {
     const struct mu_alert_seen_run *before = run_find(seen, row);
     bool is_known =
@@ -343,21 +343,21 @@ run_is_news(struct mu_alert_seen *seen, const struct mu_state_history *row)
     bool is_good = is_done && row->rc == row->expected_rc;
 
     if (row->op.interval_ms > 0) {
-        run_remember(seen, row, row->rc);
+        result_record(seen, row, row->rc);
         return !is_known;
     }
     if (strcmp(row->op.name, "monitor") == 0) {
         if (is_done && row->rc == MU_RC_NOT_RUNNING) {
-            runs_forget(seen, row->op.resource);
+            results_clear(seen, row->op.resource);
         } else if (!is_known) {
-            run_remember(seen, row, row->rc);
+            result_record(seen, row, row->rc);
         }
         return !is_good && !is_known;
     }
-    runs_forget(seen, row->op.resource);
+    results_clear(seen, row->op.resource);
     if (is_good && strcmp(row->op.name, "stop") != 0 &&
         strcmp(row->op.name, "migrate_to") != 0) {
-        run_remember(seen, row,
+        result_record(seen, row,
                      strcmp(row->op.name, "promote") == 0 ? MU_RC_PROMOTED
                                                           : MU_RC_OK);
     }
@@ -367,8 +367,8 @@ run_is_news(struct mu_alert_seen *seen, const struct mu_state_history *row)
 const char *
 mu_alert_describe_outcome(const struct mu_state_history *row)
 {
-    return row->status == MU_OP_STATUS_DONE ? mu_peer_words_rc(row->rc)
-                                            : mu_peer_words_status(row->status);
+    return row->status == MU_OP_STATUS_DONE ? mu_pcmk_names_rc(row->rc)
+                                            : mu_pcmk_names_status(row->status);
 }
 
 struct mu_alert_event
@@ -377,7 +377,7 @@ mu_alert_describe_result(const struct mu_state *state, const struct mu_state_his
 {
     const struct mu_state_node *node = mu_state_find_node(state, row->node_id);
     bool is_good = row->status == MU_OP_STATUS_DONE && row->rc == row->expected_rc;
-    struct draft draft = draft_begin(arena);
+    struct draft draft = draft_init(arena);
 
     draft_text(&draft, "node", node ? node->name : "");
     draft_text(&draft, "rsc", row->op.resource);
@@ -394,37 +394,37 @@ mu_alert_describe_result(const struct mu_state *state, const struct mu_state_his
 /* A success that was forgotten as soon as it was known: the last stop of what is
  * not configured any more. */
 static void
-look_at_last_stops(struct look *look, int32_t first_call_id)
+scan_final_stops(struct scan *scan, int32_t first_call_id)
 {
-    const struct mu_state *state = look->state;
+    const struct mu_state *state = scan->state;
 
     for (uint32_t i = 0; i < state->durations_count; i++) {
         const struct mu_state_duration *one = &state->durations[i];
-        struct mu_state_history row = {.node_id = look->node_id,
+        struct mu_state_history row = {.node_id = scan->node_id,
                                        .op.resource = one->name,
                                        .slot = MU_SLOT_LAST,
                                        .op.name = "stop",
                                        .status = MU_OP_STATUS_DONE,
                                        .exec_ms = one->newest_ms};
 
-        if (one->task == MU_TASK_STOP && one->node_id == look->node_id &&
+        if (one->task == MU_TASK_STOP && one->node_id == scan->node_id &&
             one->call_id >= first_call_id &&
             !mu_state_find_history(state, &row)) {
-            (void)run_is_news(look->seen, &row);
-            emit(look, mu_alert_describe_result(state, &row, look->arena));
+            (void)is_new_result(scan->seen, &row);
+            emit(scan, mu_alert_describe_result(state, &row, scan->arena));
         }
     }
 }
 
 static void
-look_at_results(struct look *look)
+scan_results(struct scan *scan)
 {
-    const struct mu_state *state = look->state;
-    struct mu_alert_seen *seen = look->seen;
+    const struct mu_state *state = scan->state;
+    struct mu_alert_seen *seen = scan->seen;
     /* A new cluster counts from the beginning. */
     int32_t first =
         state->next_call_id < seen->next_call_id ? 0 : seen->next_call_id;
-    const struct mu_state_node_history *history = mu_state_node_history(state, look->node_id);
+    const struct mu_state_node_history *history = mu_state_node_history(state, scan->node_id);
 
     if (state->next_call_id == seen->next_call_id) {
         return;
@@ -435,31 +435,31 @@ look_at_results(struct look *look)
         /* A failure stands in two slots. */
         if (row->call_id >= first && row->slot != MU_SLOT_FAILURE &&
             row->status != MU_OP_STATUS_PENDING &&
-            row->status != MU_OP_STATUS_CANCELLED && run_is_news(seen, row) &&
-            seen->has_looked) {
-            emit(look, mu_alert_describe_result(state, row, look->arena));
+            row->status != MU_OP_STATUS_CANCELLED && is_new_result(seen, row) &&
+            seen->has_scanned) {
+            emit(scan, mu_alert_describe_result(state, row, scan->arena));
         }
     }
-    if (seen->has_looked) {
-        look_at_last_stops(look, first);
+    if (seen->has_scanned) {
+        scan_final_stops(scan, first);
     }
     seen->next_call_id = state->next_call_id;
 }
 
 struct mu_alert_events
-mu_alert_look(struct mu_alert_seen *seen, const struct mu_state *state,
+mu_alert_find_events(struct mu_alert_seen *seen, const struct mu_state *state,
               uint32_t node_id, struct mu_arena *arena)
 {
-    struct look look = {
+    struct scan scan = {
         .seen = seen, .state = state, .node_id = node_id, .arena = arena};
 
-    look_at_results(&look);
-    look_at_attributes(&look);
-    look_at_nodes(&look);
-    look_at_fences(&look);
-    seen->has_looked = true;
-    return (struct mu_alert_events){look.events.items,
-                                    (uint32_t)look.events.count};
+    scan_results(&scan);
+    scan_attributes(&scan);
+    scan_nodes(&scan);
+    scan_fencings(&scan);
+    seen->has_scanned = true;
+    return (struct mu_alert_events){scan.events.items,
+                                    (uint32_t)scan.events.count};
 }
 
 /* ---- How things stand ------------------------------------------------------- */
@@ -477,24 +477,24 @@ index_of(struct mu_arena *arena, const char *const *names, uint32_t count)
 }
 
 static void
-compare_down(struct look *look, const struct mu_alert_stand *stand)
+compare_down(struct scan *scan, const struct mu_alert_health *health)
 {
-    struct mu_alert_seen *seen = look->seen;
-    const struct mu_index known = index_of(look->arena, seen->down, seen->down_count);
-    bool is_changed = stand->down_count != seen->down_count;
+    struct mu_alert_seen *seen = scan->seen;
+    const struct mu_index known = index_of(scan->arena, seen->down, seen->down_count);
+    bool is_changed = health->down_count != seen->down_count;
 
-    for (uint32_t i = 0; i < stand->down_count; i++) {
-        if (mu_index_find(&known, stand->down[i].resource) == MU_INDEX_NONE) {
-            struct draft draft = draft_begin(look->arena);
+    for (uint32_t i = 0; i < health->down_count; i++) {
+        if (mu_index_find(&known, health->down[i].resource) == MU_INDEX_NONE) {
+            struct draft draft = draft_init(scan->arena);
 
-            draft_text(&draft, "rsc", stand->down[i].resource);
+            draft_text(&draft, "rsc", health->down[i].resource);
             draft_text(&draft, "desc",
-                       mu_text_make(look->arena,
+                       mu_text_make(scan->arena,
                                     "%s is down and will not recover "
                                     "automatically: %s",
-                                    stand->down[i].resource,
-                                    stand->down[i].text));
-            emit(look, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
+                                    health->down[i].resource,
+                                    health->down[i].text));
+            emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
                 "service";
             is_changed = true;
         }
@@ -502,63 +502,63 @@ compare_down(struct look *look, const struct mu_alert_stand *stand)
     if (!is_changed) {
         return;
     }
-    seen->down = mu_arena_new(seen->arena, const char *, stand->down_count + 1);
-    seen->down_count = stand->down_count;
-    for (uint32_t i = 0; i < stand->down_count; i++) {
-        seen->down[i] = mu_arena_strdup(seen->arena, stand->down[i].resource);
+    seen->down = mu_arena_new(seen->arena, const char *, health->down_count + 1);
+    seen->down_count = health->down_count;
+    for (uint32_t i = 0; i < health->down_count; i++) {
+        seen->down[i] = mu_arena_strdup(seen->arena, health->down[i].resource);
     }
 }
 
-static const struct mu_alert_seen_vacant *
-seen_vacant(const struct mu_alert_seen *seen, const char *resource)
+static const struct mu_alert_seen_no_primary *
+find_no_primary(const struct mu_alert_seen *seen, const char *resource)
 {
-    return MU_FIND(item, seen->vacant, seen->vacant_count, strcmp(item->resource, resource) == 0);
+    return MU_FIND(item, seen->vacant, seen->no_primary_count, strcmp(item->resource, resource) == 0);
 }
 
 static void
-tell_vacant(struct look *look, const struct mu_alert_down *vacant)
+emit_no_primary(struct scan *scan, const struct mu_alert_down *vacant)
 {
-    struct draft draft = draft_begin(look->arena);
+    struct draft draft = draft_init(scan->arena);
 
     draft_text(&draft, "rsc", vacant->resource);
     draft_text(&draft, "desc",
-               mu_text_make(look->arena,
+               mu_text_make(scan->arena,
                             "%s is running, but has had no promoted instance "
                             "for a minute%s%s",
                             vacant->resource, *vacant->text ? ": " : "",
                             vacant->text));
-    emit(look, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
+    emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
         "service";
 }
 
 static void
-compare_vacant(struct look *look, const struct mu_alert_stand *stand,
+compare_no_primary(struct scan *scan, const struct mu_alert_health *health,
                struct mu_instant now)
 {
-    struct mu_alert_seen *seen = look->seen;
-    struct mu_alert_seen_vacant *rows;
+    struct mu_alert_seen *seen = scan->seen;
+    struct mu_alert_seen_no_primary *rows;
 
-    if (stand->vacant_count == 0) {
-        seen->vacant_count = 0;
+    if (health->no_primary_count == 0) {
+        seen->no_primary_count = 0;
         return;
     }
-    rows = mu_arena_new(seen->arena, struct mu_alert_seen_vacant, stand->vacant_count);
-    for (uint32_t i = 0; i < stand->vacant_count; i++) {
-        const char *resource = stand->vacant[i].resource;
-        const struct mu_alert_seen_vacant *before = seen_vacant(seen, resource);
+    rows = mu_arena_new(seen->arena, struct mu_alert_seen_no_primary, health->no_primary_count);
+    for (uint32_t i = 0; i < health->no_primary_count; i++) {
+        const char *resource = health->vacant[i].resource;
+        const struct mu_alert_seen_no_primary *before = find_no_primary(seen, resource);
 
         rows[i] = before ? *before
-                         : (struct mu_alert_seen_vacant){
+                         : (struct mu_alert_seen_no_primary){
                                .resource = mu_arena_strdup(seen->arena, resource),
                                .since = now};
-        if (!rows[i].is_told &&
-            mu_instant_is_due(mu_instant_after(rows[i].since, VACANT_MS), now)) {
-            rows[i].is_told = true;
-            tell_vacant(look, &stand->vacant[i]);
+        if (!rows[i].is_reported &&
+            mu_instant_is_due(mu_instant_after(rows[i].since, NO_PRIMARY_MS), now)) {
+            rows[i].is_reported = true;
+            emit_no_primary(scan, &health->vacant[i]);
         }
     }
     seen->vacant = rows;
-    seen->vacant_count = stand->vacant_count;
+    seen->no_primary_count = health->no_primary_count;
 }
 
 struct mu_instant
@@ -566,28 +566,28 @@ mu_alert_next(const struct mu_alert_seen *seen)
 {
     struct mu_instant next = MU_INSTANT_NEVER;
 
-    for (uint32_t i = 0; i < seen->vacant_count; i++) {
-        if (!seen->vacant[i].is_told) {
+    for (uint32_t i = 0; i < seen->no_primary_count; i++) {
+        if (!seen->vacant[i].is_reported) {
             next = mu_instant_min(
-                next, mu_instant_after(seen->vacant[i].since, VACANT_MS));
+                next, mu_instant_after(seen->vacant[i].since, NO_PRIMARY_MS));
         }
     }
     return next;
 }
 
 static void
-compare_hazards(struct look *look, const struct mu_alert_stand *stand)
+compare_hazards(struct scan *scan, const struct mu_alert_health *health)
 {
-    struct mu_alert_seen *seen = look->seen;
-    const struct mu_index known = index_of(look->arena, seen->hazards, seen->hazards_count);
-    bool is_changed = stand->hazards_count != seen->hazards_count;
+    struct mu_alert_seen *seen = scan->seen;
+    const struct mu_index known = index_of(scan->arena, seen->hazards, seen->hazards_count);
+    bool is_changed = health->hazards_count != seen->hazards_count;
 
-    for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        if (mu_index_find(&known, stand->hazards[i].object) == MU_INDEX_NONE) {
-            struct draft draft = draft_begin(look->arena);
+    for (uint32_t i = 0; i < health->hazards_count; i++) {
+        if (mu_index_find(&known, health->hazards[i].object) == MU_INDEX_NONE) {
+            struct draft draft = draft_init(scan->arena);
 
-            draft_text(&draft, "desc", stand->hazards[i].message);
-            emit(look, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
+            draft_text(&draft, "desc", health->hazards[i].message);
+            emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
                 "resilience";
             is_changed = true;
         }
@@ -595,59 +595,59 @@ compare_hazards(struct look *look, const struct mu_alert_stand *stand)
     if (!is_changed) {
         return;
     }
-    seen->hazards = mu_arena_new(seen->arena, const char *, stand->hazards_count + 1);
-    seen->hazards_count = stand->hazards_count;
-    for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        seen->hazards[i] = mu_arena_strdup(seen->arena, stand->hazards[i].object);
+    seen->hazards = mu_arena_new(seen->arena, const char *, health->hazards_count + 1);
+    seen->hazards_count = health->hazards_count;
+    for (uint32_t i = 0; i < health->hazards_count; i++) {
+        seen->hazards[i] = mu_arena_strdup(seen->arena, health->hazards[i].object);
     }
 }
 
 static void
-compare_survival(struct look *look, const struct mu_alert_stand *stand)
+compare_survival(struct scan *scan, const struct mu_alert_health *health)
 {
-    struct mu_alert_seen *seen = look->seen;
+    struct mu_alert_seen *seen = scan->seen;
     bool is_known = seen->survives && *seen->survives;
-    bool is_worse = is_known && (stand->lost_nodes != seen->lost_nodes
-                                     ? stand->lost_nodes > seen->lost_nodes
-                                     : stand->lost_pairs > seen->lost_pairs);
+    bool is_worse = is_known && (health->lost_nodes != seen->lost_nodes
+                                     ? health->lost_nodes > seen->lost_nodes
+                                     : health->lost_pairs > seen->lost_pairs);
 
     /* An outdated verdict raises no alert, but it can be the baseline: a cluster that keeps
      * changing has no other. */
-    if (!stand->survives || (is_worse && stand->is_outdated) ||
-        (is_known && stand->lost_nodes == seen->lost_nodes &&
-         stand->lost_pairs == seen->lost_pairs)) {
+    if (!health->survives || (is_worse && health->is_outdated) ||
+        (is_known && health->lost_nodes == seen->lost_nodes &&
+         health->lost_pairs == seen->lost_pairs)) {
         return;
     }
     if (is_worse) {
-        struct draft draft = draft_begin(look->arena);
+        struct draft draft = draft_init(scan->arena);
 
         draft_text(&draft, "desc",
-                   mu_text_make(look->arena,
+                   mu_text_make(scan->arena,
                                 "the cluster now %s (previously: "
                                 "%s)",
-                                stand->survives, seen->survives));
-        emit(look, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
+                                health->survives, seen->survives));
+        emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
             "resilience";
     }
-    seen->survives = mu_arena_strdup(seen->arena, stand->survives);
-    seen->lost_nodes = stand->lost_nodes;
-    seen->lost_pairs = stand->lost_pairs;
+    seen->survives = mu_arena_strdup(seen->arena, health->survives);
+    seen->lost_nodes = health->lost_nodes;
+    seen->lost_pairs = health->lost_pairs;
 }
 
 struct mu_alert_events
-mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_stand *stand,
+mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_health *health,
                  struct mu_instant now, struct mu_arena *arena)
 {
-    struct look look = {.seen = seen, .arena = arena};
+    struct scan scan = {.seen = seen, .arena = arena};
 
-    compare_vacant(&look, stand, now);
-    if (!stand->is_busy) {
-        compare_down(&look, stand);
-        compare_hazards(&look, stand);
-        compare_survival(&look, stand);
+    compare_no_primary(&scan, health, now);
+    if (!health->is_busy) {
+        compare_down(&scan, health);
+        compare_hazards(&scan, health);
+        compare_survival(&scan, health);
     }
-    return (struct mu_alert_events){look.events.items,
-                                    (uint32_t)look.events.count};
+    return (struct mu_alert_events){scan.events.items,
+                                    (uint32_t)scan.events.count};
 }
 
 /* ---- As bytes ------------------------------------------------------------- */
@@ -674,7 +674,7 @@ visit_run(struct mu_archive *archive, struct mu_alert_seen_run *run)
 void
 mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
-    mu_archive_bool(archive, &seen->has_looked);
+    mu_archive_bool(archive, &seen->has_scanned);
     mu_archive_i32(archive, &seen->next_call_id);
     MU_ARCHIVE_LIST(archive, seen->members, seen->members_count, mu_archive_u32);
     MU_ARCHIVE_LIST(archive, seen->fences, seen->fences_count, visit_fence);
@@ -684,7 +684,7 @@ mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen)
 }
 
 void
-mu_alert_visit_stand(struct mu_archive *archive, struct mu_alert_seen *seen)
+mu_alert_visit_health(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
     MU_ARCHIVE_LIST(archive, seen->down, seen->down_count, mu_archive_text);
     seen->survives = seen->survives ? seen->survives : "";
@@ -694,17 +694,17 @@ mu_alert_visit_stand(struct mu_archive *archive, struct mu_alert_seen *seen)
 }
 
 static void
-visit_vacant(struct mu_archive *archive, struct mu_alert_seen_vacant *vacant)
+visit_no_primary(struct mu_archive *archive, struct mu_alert_seen_no_primary *vacant)
 {
     mu_archive_text(archive, &vacant->resource);
     mu_archive_i64(archive, &vacant->since.ms);
-    mu_archive_bool(archive, &vacant->is_told);
+    mu_archive_bool(archive, &vacant->is_reported);
 }
 
 void
-mu_alert_visit_vacant(struct mu_archive *archive, struct mu_alert_seen *seen)
+mu_alert_visit_no_primary(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
-    MU_ARCHIVE_LIST(archive, seen->vacant, seen->vacant_count, visit_vacant);
+    MU_ARCHIVE_LIST(archive, seen->vacant, seen->no_primary_count, visit_no_primary);
 }
 
 void

@@ -58,10 +58,10 @@ struct mu_alert_reset {
 };
 
 /* How things stand. */
-struct mu_alert_stand {
+struct mu_alert_health {
     bool is_busy; /* The cluster has more to do: of the rest only 'vacant' counts. */
     const struct mu_alert_down *vacant; /* Clones that run with nobody promoted. */
-    uint32_t vacant_count;
+    uint32_t no_primary_count;
     const struct mu_alert_down *down; /* Has no way back by itself. */
     uint32_t down_count;
     const struct mu_alert_down *retried; /* Down until a failure-timeout expires. */
@@ -102,10 +102,10 @@ struct mu_alert_seen_run {
 };
 
 /* A clone of which nobody is promoted. */
-struct mu_alert_seen_vacant {
+struct mu_alert_seen_no_primary {
     const char *resource;
     struct mu_instant since; /* Of the boot-time clock. */
-    bool is_told;
+    bool is_reported;
 };
 
 struct mu_alert_seen_remote {
@@ -117,7 +117,7 @@ struct mu_alert_seen_remote {
 /* What this node has seen. All zeros but the arena: nothing yet. */
 struct mu_alert_seen {
     struct mu_arena *arena; /* Rows and strings. */
-    bool has_looked;
+    bool has_scanned;
     int32_t next_call_id;
     uint32_t *members; /* Ids of nodes that are there. */
     uint32_t members_count;
@@ -133,8 +133,8 @@ struct mu_alert_seen {
     const char *survives; /* Empty: not known. */
     uint32_t lost_nodes;
     uint32_t lost_pairs;
-    struct mu_alert_seen_vacant *vacant;
-    uint32_t vacant_count;
+    struct mu_alert_seen_no_primary *vacant;
+    uint32_t no_primary_count;
     const char **hazards; /* Ids. */
     uint32_t hazards_count;
     struct mu_alert_seen_remote *remotes; /* Sorted by id. They are not stored. */
@@ -164,7 +164,7 @@ const char *mu_alert_describe_outcome(const struct mu_state_history *row);
 /* Looks at 'state' as the node 'node_id' and returns what is new, in the order in
  * which it is told, on 'arena'. For the first time only the nodes that are there
  * are news. */
-struct mu_alert_events mu_alert_look(struct mu_alert_seen *seen,
+struct mu_alert_events mu_alert_find_events(struct mu_alert_seen *seen,
                                      const struct mu_state *state,
                                      uint32_t node_id, struct mu_arena *arena);
 
@@ -172,7 +172,7 @@ struct mu_alert_events mu_alert_look(struct mu_alert_seen *seen,
  * went down for good, one without a promoted instance for a minute, a new
  * hazard, and a cluster that survives less than before, are events for every node. */
 struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
-                                        const struct mu_alert_stand *stand,
+                                        const struct mu_alert_health *health,
                                         struct mu_instant now,
                                         struct mu_arena *arena);
 
@@ -182,8 +182,8 @@ struct mu_instant mu_alert_next(const struct mu_alert_seen *seen);
 /* Write or read what was seen; see archive.h. The second is for how things stood,
  * the third for clones without a promoted instance, the fourth for hazards. */
 void mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen);
-void mu_alert_visit_stand(struct mu_archive *archive, struct mu_alert_seen *seen);
-void mu_alert_visit_vacant(struct mu_archive *archive, struct mu_alert_seen *seen);
+void mu_alert_visit_health(struct mu_archive *archive, struct mu_alert_seen *seen);
+void mu_alert_visit_no_primary(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_hazards(struct mu_archive *archive, struct mu_alert_seen *seen);
 
 #endif /* MU_ALERT_ALERT_H */

@@ -48,7 +48,7 @@ static const struct {
 struct update {
     struct mu_alert_incidents *incidents;
     const struct mu_alert_incident_input *input;
-    const struct mu_alert_stand *stand;
+    const struct mu_alert_health *stand;
     struct mu_arena *arena; /* Of the faults. */
     struct mu_arena *scratch;
     MU_VEC(struct mu_alert_event) events;
@@ -71,7 +71,7 @@ static const char pause_subject[] = "(paused)";
 static const char reported[] = "-";
 
 static bool
-is_start(const struct mu_alert_fault *fault)
+is_startup_fault(const struct mu_alert_fault *fault)
 {
     return fault->type == MU_ALERT_FAULT_QUORUM && strcmp(fault->subject, start_subject) == 0;
 }
@@ -84,7 +84,7 @@ is_hazard(const struct mu_alert_fault *fault)
 
 /* A wait or a slow hazard that has not been reported is no fault once it is over. */
 static void
-forget_short_wait(struct mu_alert_incidents *all)
+discard_short_wait(struct mu_alert_incidents *all)
 {
     uint32_t kept = 0;
 
@@ -92,7 +92,7 @@ forget_short_wait(struct mu_alert_incidents *all)
         const struct mu_alert_fault *one = &all->faults[i];
         bool is_gone = one->type == MU_ALERT_FAULT_SLOW_HAZARD && one->cleared.ms != INT64_MAX;
 
-        if (!(is_start(one) || is_gone) || *one->incident) {
+        if (!(is_startup_fault(one) || is_gone) || *one->incident) {
             all->faults[kept++] = *one;
         }
     }
@@ -385,23 +385,23 @@ raise_hazard(struct update *update, const struct mu_diagnostic *hazard)
 static void
 find_services(struct update *update)
 {
-    const struct mu_alert_stand *stand = update->stand;
+    const struct mu_alert_health *health = update->stand;
     const struct mu_alert_seen *seen = update->input->seen;
 
-    for (uint32_t i = 0; i < seen->vacant_count; i++) {
-        if (seen->vacant[i].is_told) {
+    for (uint32_t i = 0; i < seen->no_primary_count; i++) {
+        if (seen->vacant[i].is_reported) {
             raise_plain(update, MU_ALERT_FAULT_SERVICE, seen->vacant[i].resource,
                         mu_text_make(update->scratch, "%s has no promoted instance",
                                      seen->vacant[i].resource));
         }
     }
-    if (stand->is_busy) {
+    if (health->is_busy) {
         return;
     }
-    raise_down(update, stand->down, stand->down_count);
-    raise_down(update, stand->retried, stand->retried_count);
-    for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        raise_hazard(update, &stand->hazards[i]);
+    raise_down(update, health->down, health->down_count);
+    raise_down(update, health->retried, health->retried_count);
+    for (uint32_t i = 0; i < health->hazards_count; i++) {
+        raise_hazard(update, &health->hazards[i]);
     }
 }
 
@@ -429,9 +429,9 @@ find_resets(struct update *update)
 }
 
 static bool
-is_unresolved(const struct mu_alert_stand *stand, const char *resource)
+is_unresolved(const struct mu_alert_health *health, const char *resource)
 {
-    return MU_ANY(item, stand->unresolved, stand->unresolved_count,
+    return MU_ANY(item, health->unresolved, health->unresolved_count,
                   mu_text_is_instance(resource, *item));
 }
 
@@ -448,15 +448,15 @@ is_down(const struct update *update, const char *resource)
 /* A lost node is back when it takes part again; a failure is over when its resource is
  * neither down nor unresolved, and no promotion is outstanding. */
 static bool
-lasts(const struct update *update, const struct mu_alert_fault *fault)
+fault_persists(const struct update *update, const struct mu_alert_fault *fault)
 {
     const struct mu_state_node *node;
 
-    if (is_start(fault)) {
+    if (is_startup_fault(fault)) {
         return !has_quorum(update->input->state);
     }
     if (fault->type == MU_ALERT_FAULT_OPERATION) {
-        return update->stand->vacant_count > 0 || is_down(update, fault->subject) ||
+        return update->stand->no_primary_count > 0 || is_down(update, fault->subject) ||
                is_unresolved(update->stand, fault->subject);
     }
     if (fault->type == MU_ALERT_FAULT_SERVICE) {
@@ -492,7 +492,7 @@ find_faults(struct update *update)
     for (uint32_t i = 0; i < all->faults_count && !update->stand->is_busy; i++) {
         struct mu_alert_fault *fault = &all->faults[i];
 
-        if (lasts(update, fault)) {
+        if (fault_persists(update, fault)) {
             fault->cleared = MU_INSTANT_NEVER;
         } else if (fault->type == MU_ALERT_FAULT_OPERATION ||
                    fault->type == MU_ALERT_FAULT_RESET) {
@@ -514,7 +514,7 @@ replace_lost_owners(struct update *update)
         struct mu_alert_fault *fault = &update->incidents->faults[i];
         const struct mu_state_node *owner = mu_state_find_node(state, fault->owner);
 
-        if (*fault->summary && !is_start(fault) &&
+        if (*fault->summary && !is_startup_fault(fault) &&
             (!owner || owner->state == MU_NODE_STATE_DOWN ||
              owner->state == MU_NODE_STATE_LEAVING ||
              (owner->state == MU_NODE_STATE_UNCLEAN && has_quorum(state)))) {
@@ -634,7 +634,7 @@ join_outages(struct update *update)
 
 /* Returns the unreported fault that names the next incident; null if none is due. */
 static struct mu_alert_fault *
-choose_lead(const struct update *update)
+choose_main_fault(const struct update *update)
 {
     struct mu_alert_fault *lead = NULL;
     bool is_due = !update->stand->is_busy;
@@ -654,21 +654,21 @@ choose_lead(const struct update *update)
 static const char *
 describe_recovery(const struct update *update, const struct mu_alert_fault *lead)
 {
-    const struct mu_alert_stand *stand = update->stand;
+    const struct mu_alert_health *health = update->stand;
 
     if (lead->type != MU_ALERT_FAULT_NODE && lead->type != MU_ALERT_FAULT_OPERATION) {
         return "";
     }
-    if (stand->is_busy || stand->vacant_count > 0) {
+    if (health->is_busy || health->no_primary_count > 0) {
         return "; recovery is not complete yet";
     }
-    return stand->down_count + stand->retried_count == 0
+    return health->down_count + health->retried_count == 0
                ? "; no resource is down now"
                : "";
 }
 
 static void
-begin_incident(struct update *update, struct mu_alert_fault *lead)
+open_incident(struct update *update, struct mu_alert_fault *lead)
 {
     struct mu_alert_incidents *all = update->incidents;
     const char *id =
@@ -707,13 +707,13 @@ begin_incident(struct update *update, struct mu_alert_fault *lead)
     }
     lead->summary = mu_arena_strdup(update->arena, text.data);
     lead->owner =
-        is_start(lead) ? update->input->node_id : mu_alert_incident_owner(update->input->state);
+        is_startup_fault(lead) ? update->input->node_id : mu_alert_incident_owner(update->input->state);
     report(update, lead, false,
            mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
 }
 
 static struct mu_instant
-gone_at(const struct mu_alert_fault *fault)
+fault_expiry(const struct mu_alert_fault *fault)
 {
     return mu_instant_after(fault->cleared.ms > fault->since.ms ? fault->cleared
                                                                 : fault->since,
@@ -723,7 +723,7 @@ gone_at(const struct mu_alert_fault *fault)
 /* An incident ends with its faults of the highest severity. Hazards never prolong the
  * incident of another fault. */
 static bool
-is_over(const struct update *update, const struct mu_alert_fault *lead)
+is_incident_resolved(const struct update *update, const struct mu_alert_fault *lead)
 {
     for (uint32_t i = 0; i < update->incidents->faults_count; i++) {
         const struct mu_alert_fault *one = &update->incidents->faults[i];
@@ -731,7 +731,7 @@ is_over(const struct update *update, const struct mu_alert_fault *lead)
         if (strcmp(one->incident, lead->incident) == 0 &&
             types[one->type].severity == types[lead->type].severity &&
             (!is_hazard(one) || is_hazard(lead)) &&
-            !mu_instant_is_due(gone_at(one), update->input->now)) {
+            !mu_instant_is_due(fault_expiry(one), update->input->now)) {
             return false;
         }
     }
@@ -768,7 +768,7 @@ end_incidents(struct update *update)
     struct mu_alert_incidents *all = update->incidents;
 
     for (uint32_t i = 0; i < all->faults_count;) {
-        if (*all->faults[i].summary && is_over(update, &all->faults[i])) {
+        if (*all->faults[i].summary && is_incident_resolved(update, &all->faults[i])) {
             end_incident(update, all->faults[i]);
             i = 0;
         } else {
@@ -778,12 +778,12 @@ end_incidents(struct update *update)
     /* If one of the other faults returns, it is a new incident. */
     MU_KEEP_IF(one, all->faults, all->faults_count,
                *one->summary || !*one->incident || one->type == MU_ALERT_FAULT_RESET ||
-                   !mu_instant_is_due(gone_at(one), update->input->now));
+                   !mu_instant_is_due(fault_expiry(one), update->input->now));
 }
 
 /* Without alerts nothing is tracked, so that the first alert reports what lasts. */
 static bool
-track(struct mu_alert_incidents *incidents, const struct mu_state *state)
+track_incidents(struct mu_alert_incidents *incidents, const struct mu_state *state)
 {
     if (!state->config || state->config->alerts_count == 0) {
         incidents->faults_count = 0;
@@ -806,8 +806,8 @@ mu_alert_incident_record(struct mu_alert_incidents *incidents,
     struct update update = {
         .incidents = incidents, .input = input, .arena = input->seen->arena, .scratch = scratch};
 
-    if (track(incidents, input->state)) {
-        forget_short_wait(incidents);
+    if (track_incidents(incidents, input->state)) {
+        discard_short_wait(incidents);
         find_membership(&update);
         replace_lost_owners(&update);
     }
@@ -816,29 +816,29 @@ mu_alert_incident_record(struct mu_alert_incidents *incidents,
 struct mu_alert_events
 mu_alert_incident_update(struct mu_alert_incidents *incidents,
                          const struct mu_alert_incident_input *input,
-                         const struct mu_alert_stand *stand, struct mu_arena *scratch)
+                         const struct mu_alert_health *health, struct mu_arena *scratch)
 {
     struct update update = {.incidents = incidents,
                             .input = input,
-                            .stand = stand,
+                            .stand = health,
                             .arena = input->seen->arena,
                             .scratch = scratch};
     struct mu_alert_fault *lead;
 
-    if (!track(incidents, input->state)) {
+    if (!track_incidents(incidents, input->state)) {
         return (struct mu_alert_events){0};
     }
-    forget_short_wait(incidents);
+    discard_short_wait(incidents);
     find_faults(&update);
     replace_lost_owners(&update);
-    if (!stand->is_busy) {
+    if (!health->is_busy) {
         end_incidents(&update);
     }
     join_outages(&update);
     attribute_hazards(&update);
-    lead = choose_lead(&update);
+    lead = choose_main_fault(&update);
     if (lead) {
-        begin_incident(&update, lead);
+        open_incident(&update, lead);
     }
     return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};
 }
@@ -864,7 +864,7 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
     const struct mu_state_node *node = mu_state_find_node(input->state, input->node_id);
     const char *text;
 
-    if (!awaited || !node || !track(incidents, input->state)) {
+    if (!awaited || !node || !track_incidents(incidents, input->state)) {
         return (struct mu_alert_events){0};
     }
     text = mu_text_make(scratch,
@@ -879,11 +879,11 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
         struct mu_alert_fault *one = &incidents->faults[i];
         const struct mu_pair facts[] = {{"desc", text}, {"node", node->name}};
 
-        if (is_start(one) && !*one->incident && is_first_waiting(&update, awaited) &&
+        if (is_startup_fault(one) && !*one->incident && is_first_waiting(&update, awaited) &&
             mu_instant_is_due(mu_instant_after(one->since, START_MS), input->now)) {
             describe(&update, one, text,
                      (struct mu_alert_event){.facts = facts, .facts_count = 2});
-            begin_incident(&update, one);
+            open_incident(&update, one);
         }
     }
     return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};
@@ -903,21 +903,21 @@ has_lasted(const struct mu_alert_incidents *incidents, const char *id, struct mu
     return false;
 }
 
-struct mu_alert_stand
+struct mu_alert_health
 mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
-                         const struct mu_alert_stand *stand, struct mu_instant now,
+                         const struct mu_alert_health *health, struct mu_instant now,
                          struct mu_arena *scratch)
 {
     struct mu_diagnostic *hazards =
-        mu_arena_new(scratch, struct mu_diagnostic, stand->hazards_count + 1);
-    struct mu_alert_stand settled = *stand;
+        mu_arena_new(scratch, struct mu_diagnostic, health->hazards_count + 1);
+    struct mu_alert_health settled = *health;
 
     settled.hazards = hazards;
     settled.hazards_count = 0;
-    for (uint32_t i = 0; i < stand->hazards_count; i++) {
-        if (stand->hazards[i].code != MU_CODE_SELF_FENCING ||
-            has_lasted(incidents, stand->hazards[i].object, now)) {
-            hazards[settled.hazards_count++] = stand->hazards[i];
+    for (uint32_t i = 0; i < health->hazards_count; i++) {
+        if (health->hazards[i].code != MU_CODE_SELF_FENCING ||
+            has_lasted(incidents, health->hazards[i].object, now)) {
+            hazards[settled.hazards_count++] = health->hazards[i];
         }
     }
     return settled;
@@ -931,7 +931,7 @@ mu_alert_incident_next(const struct mu_alert_incidents *incidents, struct mu_ins
     for (uint32_t i = 0; i < incidents->faults_count; i++) {
         const struct mu_alert_fault *one = &incidents->faults[i];
         struct mu_instant due =
-            *one->incident ? gone_at(one) : mu_instant_after(one->since, GATHER_MS);
+            *one->incident ? fault_expiry(one) : mu_instant_after(one->since, GATHER_MS);
 
         next = due.ms > now.ms ? mu_instant_min(next, due) : next;
     }

@@ -73,7 +73,7 @@ void mu_alert_incident_record(struct mu_alert_incidents *incidents,
 struct mu_alert_events
 mu_alert_incident_update(struct mu_alert_incidents *incidents,
                          const struct mu_alert_incident_input *input,
-                         const struct mu_alert_stand *stand, struct mu_arena *scratch);
+                         const struct mu_alert_health *health, struct mu_arena *scratch);
 
 /* For a node that cannot start the cluster: begins an incident once it has waited for a
  * minute. 'awaited' is as mu_core_list_awaited() returns it. Of the nodes that wait
@@ -83,9 +83,9 @@ struct mu_alert_events mu_alert_incident_wait(struct mu_alert_incidents *inciden
                                               const char *awaited,
                                               struct mu_arena *scratch);
 
-/* Returns 'stand' without the hazards that must last and have not lasted yet; on 'scratch'. */
-struct mu_alert_stand mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
-                                               const struct mu_alert_stand *stand,
+/* Returns 'health' without the hazards that must last and have not lasted yet; on 'scratch'. */
+struct mu_alert_health mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
+                                               const struct mu_alert_health *health,
                                                struct mu_instant now, struct mu_arena *scratch);
 
 /* Returns the next time after 'now' at which an update is due without any change. */

@@ -8,8 +8,8 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/series_name.h"
-#include "replica/job_scene.h"
-#include "replica/job_trouble.h"
+#include "replica/job_context.h"
+#include "replica/job_health.h"
 
 enum {
     /* Between two messages about jobs without a schedule. */
@@ -115,12 +115,12 @@ add_failure(struct update *update, const struct mu_job *job)
     const struct mu_state *state = update->input->state;
     struct mu_alert_job_incident *incident;
 
-    if (!*job->series || !mu_job_scene_has_schedule(state, job->series) ||
-        mu_job_trouble_is_superseded(state, job->series)) {
+    if (!*job->series || !mu_job_context_has_schedule(state, job->series) ||
+        mu_job_health_is_superseded(state, job->series)) {
         if (update->jobs->unreported++ == 0) {
             update->jobs->first_unreported = job->id;
             update->jobs->first_text = mu_arena_strdup(
-                update->arena, mu_job_trouble_describe(state, job, update->scratch).text);
+                update->arena, mu_job_health_describe(state, job, update->scratch).text);
         }
         return;
     }
@@ -130,7 +130,7 @@ add_failure(struct update *update, const struct mu_job *job)
         incident->since = update->input->now;
         incident->summary =
             mu_text_make(update->arena, "schedule %s: %s", job->series,
-                         mu_job_trouble_describe(state, job, update->scratch).text);
+                         mu_job_health_describe(state, job, update->scratch).text);
         report_incident(update, incident, job->id, false);
     }
 }
@@ -150,7 +150,7 @@ find_failures(struct update *update)
     for (uint32_t i = 0; i < table->jobs_count; i++) {
         const struct mu_job *job = &table->jobs[i];
 
-        if (!mu_job_trouble_has_failed(job)) {
+        if (!mu_job_health_has_failed(job)) {
             continue;
         }
         while (at < known_count && known[at].id < job->id) {
@@ -209,7 +209,7 @@ find_overdue(struct update *update, const struct mu_schedule_healths *schedules)
 
 /* Stopping a schedule does not repair its failed run; removing it ends both incidents. */
 static bool
-lasts(const struct mu_alert_job_incident *incident, const struct mu_schedule_healths *schedules)
+incident_persists(const struct mu_alert_job_incident *incident, const struct mu_schedule_healths *schedules)
 {
     for (uint32_t i = 0; i < schedules->count; i++) {
         const struct mu_schedule_health *one = &schedules->items[i];
@@ -230,7 +230,7 @@ end_incidents(struct update *update, const struct mu_schedule_healths *schedules
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < jobs->incidents_count; i++) {
-        if (lasts(&jobs->incidents[i], schedules)) {
+        if (incident_persists(&jobs->incidents[i], schedules)) {
             jobs->incidents[kept++] = jobs->incidents[i];
         } else if (*jobs->incidents[i].summary) {
             report_incident(update, &jobs->incidents[i], 0, true);
@@ -252,7 +252,7 @@ mu_alert_job_update(struct mu_alert_jobs *jobs, const struct mu_alert_incident_i
         *jobs = (struct mu_alert_jobs){0};
     } else if (state->is_quorate) {
         struct mu_schedule_healths schedules =
-            mu_job_trouble_list_schedules(state, wall_ms, scratch);
+            mu_job_health_list_schedules(state, wall_ms, scratch);
 
         update.is_changed = !jobs->is_tracking;
         find_failures(&update);

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "base/vec.h"
-#include "model/moment_text.h"
+#include "model/time_format.h"
 #include "model/names.h"
 #include "model/rule.h"
 #include "model/secret.h"
@@ -23,10 +23,10 @@ static const char default_format[] = "%H:%M:%S.%06N";
 static const char peer_version[] = "2.1.5";
 
 /* What an event is told with. */
-struct telling {
-    struct mu_alert_queue *book;
+struct delivery {
+    struct mu_alert_queue *queue;
     const struct mu_alert_event *event;
-    const struct mu_alert_moment *moment;
+    const struct mu_alert_context *moment;
     struct mu_arena *scratch;
     uint32_t lost;
     bool is_test; /* Passes the filters of every recipient. */
@@ -44,14 +44,14 @@ static const char *const severity_names[MU_ALERT_SEVERITIES_COUNT] = {
 typedef MU_VEC(struct mu_pair) env_vec;
 
 void
-mu_alert_queue_init(struct mu_alert_queue *book, struct mu_arena *arena)
+mu_alert_queue_init(struct mu_alert_queue *queue, struct mu_arena *arena)
 {
     mu_arena_reset(arena);
-    *book = (struct mu_alert_queue){.seen = {.arena = arena}};
+    *queue = (struct mu_alert_queue){.seen = {.arena = arena}};
 }
 
 static bool
-is_wanted(const struct mu_config_alert *alert, const struct mu_alert_event *event)
+is_event_selected(const struct mu_config_alert *alert, const struct mu_alert_event *event)
 {
     if (event->incident_kinds != 0) {
         uint32_t selected = 0;
@@ -122,15 +122,15 @@ kind_name(enum mu_alert_kind kind)
 }
 
 static void
-time_add(struct telling *telling, env_vec *env, const char *format)
+time_add(struct delivery *delivery, env_vec *env, const char *format)
 {
-    struct mu_arena *arena = telling->book->seen.arena;
-    struct mu_arena *scratch = telling->scratch;
-    int64_t wall_ms = telling->moment->wall_ms;
+    struct mu_arena *arena = delivery->queue->seen.arena;
+    struct mu_arena *scratch = delivery->scratch;
+    int64_t wall_ms = delivery->moment->wall_ms;
 
     fact_add(arena, env, "timestamp",
-             mu_moment_text_make(scratch, format ? format : default_format,
-                                 wall_ms, telling->moment->zone));
+             mu_time_format_custom(scratch, format ? format : default_format,
+                                 wall_ms, delivery->moment->zone));
     fact_add(arena, env, "timestamp_epoch",
              mu_text_make(scratch, "%lld", (long long)(wall_ms / 1000)));
     fact_add(arena, env, "timestamp_usec",
@@ -138,11 +138,11 @@ time_add(struct telling *telling, env_vec *env, const char *format)
 }
 
 static struct mu_alert_run *
-run_add(struct mu_alert_queue *book)
+run_add(struct mu_alert_queue *queue)
 {
-    MU_ROWS_ROOM(book->seen.arena, book->runs, book->runs_count,
-                 book->runs_capacity);
-    return &book->runs[book->runs_count++];
+    MU_ROWS_ROOM(queue->seen.arena, queue->runs, queue->runs_count,
+                 queue->runs_capacity);
+    return &queue->runs[queue->runs_count++];
 }
 
 static int64_t
@@ -157,14 +157,14 @@ timeout_of(const char *text)
 }
 
 static void
-collect_secrets(struct telling *telling, const struct mu_config_blocks *params)
+collect_secrets(struct delivery *delivery, const struct mu_config_blocks *params)
 {
     for (uint32_t i = 0; i < params->count; i++) {
         for (uint32_t k = 0; k < params->blocks[i].pairs_count; k++) {
             const struct mu_pair *pair = &params->blocks[i].pairs[k];
 
             if (pair->value && mu_names_is_secret(pair->name, strlen(pair->name))) {
-                mu_secret_values_add(telling->scratch, &telling->secrets, pair->value);
+                mu_secret_values_add(delivery->scratch, &delivery->secrets, pair->value);
             }
         }
     }
@@ -172,9 +172,9 @@ collect_secrets(struct telling *telling, const struct mu_config_blocks *params)
 
 /* Alerts leave the cluster, and free text can quote an agent or its parameters. */
 static const char *
-mask_fact(struct telling *telling, const struct mu_pair *fact)
+mask_fact(struct delivery *delivery, const struct mu_pair *fact)
 {
-    const char *attribute = telling->event->attribute;
+    const char *attribute = delivery->event->attribute;
 
     if (!mu_names_is_among(fact->name, "desc summary attribute_value")) {
         return fact->value;
@@ -182,18 +182,18 @@ mask_fact(struct telling *telling, const struct mu_pair *fact)
     if (attribute && *fact->value && mu_names_is_secret(attribute, strlen(attribute))) {
         return MU_NAMES_HIDDEN;
     }
-    for (uint32_t i = 0; !telling->has_secrets && i < telling->config->resources_count; i++) {
-        collect_secrets(telling, &telling->config->resources[i].params);
+    for (uint32_t i = 0; !delivery->has_secrets && i < delivery->config->resources_count; i++) {
+        collect_secrets(delivery, &delivery->config->resources[i].params);
     }
-    telling->has_secrets = true;
+    delivery->has_secrets = true;
     return mu_secret_mask(
-        telling->scratch,
-        mu_secret_values_mask(telling->scratch, &telling->secrets, fact->value),
+        delivery->scratch,
+        mu_secret_values_mask(delivery->scratch, &delivery->secrets, fact->value),
         MU_SECRET_URL_TOKENS);
 }
 
 static bool
-is_own_agent(const char *path)
+is_bundled_agent(const char *path)
 {
     static const char directory[] = "/muster/alerts/";
     const char *name = strstr(path, directory);
@@ -213,7 +213,7 @@ passes_filters(const struct mu_alert_event *event, const struct mu_config_alert 
     const char *events = mu_config_lookup(&recipient->meta, "events", input, NULL);
     const char *least = mu_config_lookup(&recipient->meta, "min-severity", input, NULL);
     bool wants_incidents =
-        events ? strcmp(events, "incidents") == 0 : is_own_agent(alert->path);
+        events ? strcmp(events, "incidents") == 0 : is_bundled_agent(alert->path);
 
     for (unsigned i = event->severity + 1; least && i < MU_ALERT_SEVERITIES_COUNT; i++) {
         if (strcmp(least, severity_names[i]) == 0) {
@@ -224,13 +224,13 @@ passes_filters(const struct mu_alert_event *event, const struct mu_config_alert 
 }
 
 static void
-recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
+recipient_enqueue(struct delivery *delivery, const struct mu_config_alert *alert,
                const struct mu_config_recipient *recipient)
 {
-    const struct mu_rule_input input = {.now_ms = telling->moment->wall_ms};
-    const struct mu_alert_event *event = telling->event;
-    struct mu_alert_queue *book = telling->book;
-    struct mu_arena *arena = book->seen.arena;
+    const struct mu_rule_input input = {.now_ms = delivery->moment->wall_ms};
+    const struct mu_alert_event *event = delivery->event;
+    struct mu_alert_queue *queue = delivery->queue;
+    struct mu_arena *arena = queue->seen.arena;
     const char *enabled =
         mu_config_lookup(&recipient->meta, "enabled", &input, NULL);
     struct mu_alert_run *run;
@@ -239,11 +239,11 @@ recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
     if (!mu_value_bool(enabled, true)) {
         return;
     }
-    if (!telling->is_test && !passes_filters(event, alert, recipient, &input)) {
+    if (!delivery->is_test && !passes_filters(event, alert, recipient, &input)) {
         return;
     }
-    if (book->runs_count >= MU_ALERT_RUNS_MAX) {
-        telling->lost++;
+    if (queue->runs_count >= MU_ALERT_RUNS_MAX) {
+        delivery->lost++;
         return;
     }
     fact_add(arena, &env, "version", peer_version);
@@ -251,21 +251,21 @@ recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
              event->name ? event->name : kind_name(event->kind));
     fact_add(arena, &env, "severity", severity_names[event->severity]);
     fact_add(arena, &env, "node_sequence",
-             mu_text_make(telling->scratch, "%llu",
-                          (unsigned long long)book->sequence));
+             mu_text_make(delivery->scratch, "%llu",
+                          (unsigned long long)queue->sequence));
     for (uint32_t i = 0; i < event->facts_count; i++) {
-        fact_add(arena, &env, event->facts[i].name, mask_fact(telling, &event->facts[i]));
+        fact_add(arena, &env, event->facts[i].name, mask_fact(delivery, &event->facts[i]));
     }
-    time_add(telling, &env,
+    time_add(delivery, &env,
              mu_config_lookup(&recipient->meta, "timestamp-format", &input,
                               NULL));
     if (recipient->value) {
         fact_add(arena, &env, "recipient", recipient->value);
     }
     params_add(arena, &env, &recipient->params, &input);
-    run = run_add(book);
+    run = run_add(queue);
     *run = (struct mu_alert_run){
-        .number = ++book->next_number,
+        .number = ++queue->next_number,
         .alert = mu_arena_strdup(arena, alert->id),
         .recipient =
             mu_arena_strdup(arena, recipient->value ? recipient->value : ""),
@@ -277,103 +277,103 @@ recipient_tell(struct telling *telling, const struct mu_config_alert *alert,
 }
 
 static void
-alert_tell(struct telling *telling, const struct mu_config_alert *alert)
+alert_enqueue(struct delivery *delivery, const struct mu_config_alert *alert)
 {
     for (uint32_t i = 0; i < alert->recipients_count; i++) {
-        recipient_tell(telling, alert, &alert->recipients[i]);
+        recipient_enqueue(delivery, alert, &alert->recipients[i]);
     }
 }
 
 /* Tells 'events' to all who want them. Returns how many runs had no room. */
 static uint32_t
-events_tell(struct telling *telling, const struct mu_state *state,
+events_enqueue(struct delivery *delivery, const struct mu_state *state,
             struct mu_alert_events events)
 {
-    telling->config = state->config;
+    delivery->config = state->config;
     for (uint32_t i = 0; i < events.count; i++) {
-        telling->event = &events.items[i];
-        telling->book->sequence++;
+        delivery->event = &events.items[i];
+        delivery->queue->sequence++;
         for (uint32_t k = 0; state->config && k < state->config->alerts_count;
              k++) {
             const struct mu_config_alert *alert = &state->config->alerts[k];
 
-            if (is_wanted(alert, telling->event)) {
-                alert_tell(telling, alert);
+            if (is_event_selected(alert, delivery->event)) {
+                alert_enqueue(delivery, alert);
             }
         }
     }
-    return telling->lost;
+    return delivery->lost;
 }
 
 uint32_t
-mu_alert_queue_compare(struct mu_alert_queue *book, const struct mu_state *state,
-                       const struct mu_alert_stand *stand,
-                       const struct mu_alert_moment *moment, struct mu_arena *scratch)
+mu_alert_queue_compare(struct mu_alert_queue *queue, const struct mu_state *state,
+                       const struct mu_alert_health *health,
+                       const struct mu_alert_context *moment, struct mu_arena *scratch)
 {
-    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+    const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
-    const struct mu_alert_stand settled =
-        mu_alert_incident_settle(&book->incidents, stand, moment->now, scratch);
-    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+    const struct mu_alert_health settled =
+        mu_alert_incident_settle(&queue->incidents, health, moment->now, scratch);
+    struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
 
-    (void)events_tell(&telling, state,
-                      mu_alert_compare(&book->seen, &settled, moment->now, scratch));
-    return events_tell(&telling, state,
-                       mu_alert_incident_update(&book->incidents, &input, stand, scratch));
+    (void)events_enqueue(&delivery, state,
+                      mu_alert_compare(&queue->seen, &settled, moment->now, scratch));
+    return events_enqueue(&delivery, state,
+                       mu_alert_incident_update(&queue->incidents, &input, health, scratch));
 }
 
 uint32_t
-mu_alert_queue_jobs(struct mu_alert_queue *book, const struct mu_state *state,
-                    const struct mu_alert_moment *moment, struct mu_arena *scratch,
+mu_alert_queue_jobs(struct mu_alert_queue *queue, const struct mu_state *state,
+                    const struct mu_alert_context *moment, struct mu_arena *scratch,
                     bool *ret_is_changed)
 {
-    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+    const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
-    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+    struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
 
-    return events_tell(
-        &telling, state,
-        mu_alert_job_update(&book->jobs, &input, moment->wall_ms, scratch, ret_is_changed));
+    return events_enqueue(
+        &delivery, state,
+        mu_alert_job_update(&queue->jobs, &input, moment->wall_ms, scratch, ret_is_changed));
 }
 
 uint32_t
-mu_alert_queue_wait(struct mu_alert_queue *book, const struct mu_state *state,
-                    const char *awaited, const struct mu_alert_moment *moment,
+mu_alert_queue_wait(struct mu_alert_queue *queue, const struct mu_state *state,
+                    const char *awaited, const struct mu_alert_context *moment,
                     struct mu_arena *scratch)
 {
-    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+    const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
-    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
+    struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
 
-    return events_tell(&telling, state,
-                       mu_alert_incident_wait(&book->incidents, &input, awaited, scratch));
+    return events_enqueue(&delivery, state,
+                       mu_alert_incident_wait(&queue->incidents, &input, awaited, scratch));
 }
 
 uint32_t
-mu_alert_queue_look(struct mu_alert_queue *book, const struct mu_state *state,
-                    const struct mu_alert_moment *moment,
+mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu_state *state,
+                    const struct mu_alert_context *moment,
                     struct mu_arena *scratch, bool *ret_is_changed)
 {
-    bool had_looked = book->seen.has_looked;
-    int32_t next_call_id = book->seen.next_call_id;
+    bool had_scanned = queue->seen.has_scanned;
+    int32_t next_call_id = queue->seen.next_call_id;
     struct mu_alert_events remote =
-        mu_alert_remote_look(&book->seen, state, moment->node_id, scratch);
+        mu_alert_remote_find_events(&queue->seen, state, moment->node_id, scratch);
     struct mu_alert_events events =
-        mu_alert_look(&book->seen, state, moment->node_id, scratch);
-    struct telling telling = {.book = book, .moment = moment, .scratch = scratch};
-    const struct mu_alert_incident_input input = {state, &book->seen, moment->node_id,
+        mu_alert_find_events(&queue->seen, state, moment->node_id, scratch);
+    struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
+    const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
 
-    mu_alert_incident_record(&book->incidents, &input, scratch);
-    *ret_is_changed = events.count > 0 || remote.count > 0 || !had_looked ||
-                      next_call_id != book->seen.next_call_id;
-    (void)events_tell(&telling, state, remote);
-    return events_tell(&telling, state, events);
+    mu_alert_incident_record(&queue->incidents, &input, scratch);
+    *ret_is_changed = events.count > 0 || remote.count > 0 || !had_scanned ||
+                      next_call_id != queue->seen.next_call_id;
+    (void)events_enqueue(&delivery, state, remote);
+    return events_enqueue(&delivery, state, events);
 }
 
 uint32_t
-mu_alert_queue_test(struct mu_alert_queue *book, const struct mu_state *state,
-                    const char *id, const struct mu_alert_moment *moment,
+mu_alert_queue_test(struct mu_alert_queue *queue, const struct mu_state *state,
+                    const char *id, const struct mu_alert_context *moment,
                     struct mu_arena *scratch)
 {
     const struct mu_state_node *node = mu_state_find_node(state, moment->node_id);
@@ -388,29 +388,29 @@ mu_alert_queue_test(struct mu_alert_queue *book, const struct mu_state *state,
         .kind = MU_ALERT_NODE,
         .facts = facts,
         .facts_count = sizeof(facts) / sizeof(facts[0])};
-    struct telling telling = {.book = book,
+    struct delivery delivery = {.queue = queue,
                               .event = &event,
                               .moment = moment,
                               .scratch = scratch,
                               .is_test = true,
                               .config = state->config};
-    uint32_t before = book->runs_count;
+    uint32_t before = queue->runs_count;
 
-    book->sequence++;
+    queue->sequence++;
     for (uint32_t i = 0; state->config && i < state->config->alerts_count; i++) {
         const struct mu_config_alert *alert = &state->config->alerts[i];
 
         if (!id || strcmp(id, alert->id) == 0) {
-            alert_tell(&telling, alert);
+            alert_enqueue(&delivery, alert);
         }
     }
-    return book->runs_count - before;
+    return queue->runs_count - before;
 }
 
 void
-mu_alert_queue_remove(struct mu_alert_queue *book, uint64_t number)
+mu_alert_queue_remove(struct mu_alert_queue *queue, uint64_t number)
 {
-    MU_KEEP_IF(run, book->runs, book->runs_count, run->number != number);
+    MU_KEEP_IF(run, queue->runs, queue->runs_count, run->number != number);
 }
 
 /* ---- As bytes ------------------------------------------------------------- */
@@ -427,57 +427,57 @@ visit_run(struct mu_archive *archive, struct mu_alert_run *run)
 }
 
 static void
-visit_book(struct mu_archive *archive, struct mu_alert_queue *book)
+visit_queue(struct mu_archive *archive, struct mu_alert_queue *queue)
 {
-    mu_archive_u64(archive, &book->sequence);
-    mu_archive_u64(archive, &book->next_number);
-    mu_alert_visit(archive, &book->seen);
-    MU_ARCHIVE_ROWS(archive, book->runs, book->runs_count, book->runs_capacity,
+    mu_archive_u64(archive, &queue->sequence);
+    mu_archive_u64(archive, &queue->next_number);
+    mu_alert_visit(archive, &queue->seen);
+    MU_ARCHIVE_ROWS(archive, queue->runs, queue->runs_count, queue->runs_capacity,
                     visit_run);
     if (mu_archive_more(archive, true)) {
-        mu_alert_visit_stand(archive, &book->seen);
+        mu_alert_visit_health(archive, &queue->seen);
     }
     if (mu_archive_more(archive, true)) {
-        mu_alert_visit_vacant(archive, &book->seen);
+        mu_alert_visit_no_primary(archive, &queue->seen);
     }
     if (mu_archive_more(archive, true)) {
-        mu_alert_visit_hazards(archive, &book->seen);
+        mu_alert_visit_hazards(archive, &queue->seen);
     }
     if (mu_archive_more(archive, true)) {
-        mu_alert_incident_visit(archive, &book->incidents);
+        mu_alert_incident_visit(archive, &queue->incidents);
     }
     if (mu_archive_more(archive, true)) {
-        mu_alert_job_visit(archive, &book->jobs);
+        mu_alert_job_visit(archive, &queue->jobs);
     }
 }
 
 struct mu_span
-mu_alert_queue_encode(struct mu_alert_queue *book, struct mu_arena *arena)
+mu_alert_queue_encode(struct mu_alert_queue *queue, struct mu_arena *arena)
 {
     struct mu_writer writer;
     struct mu_archive archive = {.writer = &writer};
 
     mu_writer_init(&writer, arena);
     mu_writer_u32(&writer, FORMAT_VERSION);
-    visit_book(&archive, book);
+    visit_queue(&archive, queue);
     return mu_writer_get(&writer);
 }
 
 int
-mu_alert_queue_decode(struct mu_alert_queue *book, struct mu_span bytes)
+mu_alert_queue_decode(struct mu_alert_queue *queue, struct mu_span bytes)
 {
-    struct mu_arena *arena = book->seen.arena;
+    struct mu_arena *arena = queue->seen.arena;
     struct mu_reader reader;
     struct mu_archive archive = {.reader = &reader, .arena = arena};
 
-    mu_alert_queue_init(book, arena);
+    mu_alert_queue_init(queue, arena);
     mu_reader_init(&reader, bytes);
     if (mu_reader_u32(&reader) == FORMAT_VERSION) {
-        visit_book(&archive, book);
+        visit_queue(&archive, queue);
         if (mu_reader_is_done(&reader)) {
             return 0;
         }
     }
-    mu_alert_queue_init(book, arena);
+    mu_alert_queue_init(queue, arena);
     return -EBADMSG;
 }

@@ -6,7 +6,7 @@
 #include "base/array.h"
 #include "base/vec.h"
 
-struct look {
+struct scan {
     struct mu_alert_seen *seen;
     const struct mu_state *state;
     uint32_t node_id;
@@ -33,16 +33,16 @@ is_event(const struct mu_state_history *row)
 }
 
 static void
-look_at_results(struct look *look, const struct mu_state_node *node)
+scan_results(struct scan *scan, const struct mu_state_node *node)
 {
-    const struct mu_state *state = look->state;
+    const struct mu_state *state = scan->state;
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
-    int32_t first = state->next_call_id < look->seen->next_call_id ? 0 : look->seen->next_call_id;
+    int32_t first = state->next_call_id < scan->seen->next_call_id ? 0 : scan->seen->next_call_id;
 
     for (uint32_t i = 0; i < history->count; i++) {
         if (history->rows[i].call_id >= first && is_event(&history->rows[i])) {
-            *mu_vec_add(look->arena, &look->events) =
-                mu_alert_describe_result(state, &history->rows[i], look->arena);
+            *mu_vec_add(scan->arena, &scan->events) =
+                mu_alert_describe_result(state, &history->rows[i], scan->arena);
         }
     }
 }
@@ -50,12 +50,12 @@ look_at_results(struct look *look, const struct mu_state_node *node)
 /* Every member follows all remote nodes, so that a new executor reports only what is new. Both
  * lists are sorted by id. */
 static void
-look_at_attributes(struct look *look)
+scan_attributes(struct scan *scan)
 {
-    const struct mu_state *state = look->state;
-    struct mu_alert_seen *seen = look->seen;
+    const struct mu_state *state = scan->state;
+    struct mu_alert_seen *seen = scan->seen;
     struct mu_alert_seen_remote *rows =
-        mu_arena_new(look->arena, struct mu_alert_seen_remote, state->remotes_count + 1);
+        mu_arena_new(scan->arena, struct mu_alert_seen_remote, state->remotes_count + 1);
     bool is_changed = false;
     uint32_t count = 0;
     uint32_t old = 0;
@@ -75,11 +75,11 @@ look_at_attributes(struct look *look)
         rows[count] =
             is_known ? seen->remotes[old] : (struct mu_alert_seen_remote){.node_id = node->id};
         events = mu_alert_compare_attributes(seen, node, &rows[count].attributes,
-                                             &rows[count].attributes_count, look->arena);
+                                             &rows[count].attributes_count, scan->arena);
         is_changed |= !is_known || events.count > 0;
-        for (uint32_t k = 0; k < events.count && is_known && node->executor_id == look->node_id;
+        for (uint32_t k = 0; k < events.count && is_known && node->executor_id == scan->node_id;
              k++) {
-            *mu_vec_add(look->arena, &look->events) = events.items[k];
+            *mu_vec_add(scan->arena, &scan->events) = events.items[k];
         }
         count++;
     }
@@ -92,26 +92,26 @@ look_at_attributes(struct look *look)
 }
 
 struct mu_alert_events
-mu_alert_remote_look(struct mu_alert_seen *seen, const struct mu_state *state, uint32_t node_id,
+mu_alert_remote_find_events(struct mu_alert_seen *seen, const struct mu_state *state, uint32_t node_id,
                      struct mu_arena *arena)
 {
-    struct look look = {.seen = seen, .state = state, .node_id = node_id, .arena = arena};
+    struct scan scan = {.seen = seen, .state = state, .node_id = node_id, .arena = arena};
 
     if (state->remotes_count == 0 || !state->config) {
         return (struct mu_alert_events){0};
     }
-    if (seen->has_looked && state->next_call_id != seen->next_call_id &&
+    if (seen->has_scanned && state->next_call_id != seen->next_call_id &&
         is_selected(state->config, MU_ALERT_RESOURCE)) {
         for (uint32_t i = 0; i < state->nodes_count; i++) {
             if (!mu_state_is_voter(&state->nodes[i]) && state->nodes[i].executor_id == node_id) {
-                look_at_results(&look, &state->nodes[i]);
+                scan_results(&scan, &state->nodes[i]);
             }
         }
     }
     if (is_selected(state->config, MU_ALERT_ATTRIBUTE)) {
-        look_at_attributes(&look);
+        scan_attributes(&scan);
     } else {
         seen->remotes_count = 0;
     }
-    return (struct mu_alert_events){look.events.items, (uint32_t)look.events.count};
+    return (struct mu_alert_events){scan.events.items, (uint32_t)scan.events.count};
 }

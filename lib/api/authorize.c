@@ -96,7 +96,7 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
     if (identity_check(view, who, err) < 0) {
         return -EACCES;
     }
-    if (view->is_blind) {
+    if (view->is_all_hidden) {
         mu_errbuf_set(err,
                       "permission denied: user \"%s\" has no role that grants "
                       "read access; root can assign one with \"muster "

@@ -75,7 +75,7 @@ is_host_attribute(const struct mu_state *state, const char *asker, const struct 
     context.resource = mu_config_bundle_primitive(
         config, mu_config_bundle_of(config, config->nodes[index].container));
     target = mu_params_meta(&context, "container-attribute-target", NULL);
-    if (!last || mu_evidence_hold(state, last) != MU_HOLD_YES ||
+    if (!last || mu_evidence_get_activity(state, last) != MU_HOLD_YES ||
         !mu_text_equal_or_null(target, "host")) {
         return false;
     }

@@ -7,7 +7,7 @@
 #include "model/acl.h"
 
 void
-mu_credentials_make_remote(const char *node, const struct mu_ask *ask,
+mu_credentials_make_remote(const char *node, const struct mu_api_frame *ask,
                            struct mu_api_credentials *ret_credentials)
 {
     char user[MU_API_USER_SIZE / 2];

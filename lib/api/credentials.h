@@ -11,7 +11,7 @@
 #include "base/arena.h"
 #include "base/digest.h"
 #include "base/limits.h"
-#include "remote/ask.h"
+#include "remote/api_frame.h"
 
 /* The groups that give access to the daemon. */
 #define MU_GROUP_CHANGE "muster"
@@ -43,7 +43,7 @@ struct mu_api_credentials {
 
 /* Makes the credentials of a client that remote node 'node' describes by 'ask'. They never
  * match a user of this machine. */
-void mu_credentials_make_remote(const char *node, const struct mu_ask *ask,
+void mu_credentials_make_remote(const char *node, const struct mu_api_frame *ask,
                                 struct mu_api_credentials *ret_credentials);
 
 /* Sets the rights of 'credentials' from its user name and from 'groups', which are names

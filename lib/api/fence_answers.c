@@ -37,7 +37,7 @@ fault_of(const json_t *way, bool is_member)
 
 /* Adds what a node has found out about a device for 'node'. */
 static void
-way_add(json_t *ways, const json_t *way, const char *node, const char *by,
+device_result_add(json_t *ways, const json_t *way, const char *node, const char *by,
         bool is_member)
 {
     const char *target = mu_field_text(way, "node");
@@ -54,7 +54,7 @@ way_add(json_t *ways, const json_t *way, const char *node, const char *by,
 
 /* Collects what all nodes have found out about the devices for 'node'. */
 static json_t *
-ways_of(const json_t *machines, const char *node, bool is_member)
+device_results_collect(const json_t *machines, const char *node, bool is_member)
 {
     json_t *ways = json_array();
     const json_t *machine;
@@ -68,7 +68,7 @@ ways_of(const json_t *machines, const char *node, bool is_member)
 
         json_array_foreach(json_object_get(facts, "fencing"), k, way)
         {
-            way_add(ways, way, node, mu_field_text(machine, "node"), is_member);
+            device_result_add(ways, way, node, mu_field_text(machine, "node"), is_member);
         }
     }
     return ways;
@@ -129,7 +129,7 @@ hint_of(const json_t *machines, const char *node)
 }
 
 json_t *
-mu_fence_answers_judge(const json_t *machines)
+mu_fence_answers_evaluate(const json_t *machines)
 {
     json_t *nodes = json_array();
     const json_t *machine;
@@ -138,7 +138,7 @@ mu_fence_answers_judge(const json_t *machines)
     json_array_foreach(machines, i, machine)
     {
         const char *name = mu_field_text(machine, "node");
-        json_t *ways = ways_of(machines, name ? name : "", mu_field_is_true(machine, "member"));
+        json_t *ways = device_results_collect(machines, name ? name : "", mu_field_is_true(machine, "member"));
 
         (void)json_array_append_new(
             nodes, json_pack("{s:s?, s:b, s:o, s:o*}", "node", name,

@@ -15,6 +15,6 @@
  * [{"device", "level", "by", "state", "good", "text"}]}; "text" is what is wrong,
  * or null. A node without a device has a "hint" if the cause is known. The lease
  * step is a device that also has "lease"; see muster-fence(8). */
-json_t *mu_fence_answers_judge(const json_t *machines);
+json_t *mu_fence_answers_evaluate(const json_t *machines);
 
 #endif /* MU_API_FENCE_ANSWERS_H */

@@ -54,7 +54,7 @@ submission_check(const struct mu_state *state, const struct mu_job *job, struct 
 
 /* Whether only the format with options can record all of the job. */
 static bool
-is_better_with_options(const struct mu_job *job)
+needs_options_format(const struct mu_job *job)
 {
     bool is_like_default = job->needs_count == 1 && job->needs[0].amount == 1 &&
                            strcmp(job->needs[0].name, "cpu") == 0;
@@ -94,7 +94,7 @@ mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentia
                                          entry->job.priority > 0 &&
                                          strcmp(entry->job.user, "root") != 0;
         entry->has_options |= (limited && limited->parts > UNCHECKED_PARTS_MAX) ||
-                              (is_submission && is_better_with_options(&entry->job));
+                              (is_submission && needs_options_format(&entry->job));
         entry->job.has_options = is_submission && entry->has_options;
         entry->is_limited = limited && entry->has_options;
     }

@@ -564,7 +564,7 @@ tasks_read(const json_t *request, struct mu_arena *arena, struct mu_job_entry *e
 }
 
 static int
-word_read(const json_t *request, const struct mu_api_credentials *credentials,
+control_read(const json_t *request, const struct mu_api_credentials *credentials,
           struct mu_job_entry *entry, struct mu_errbuf *err)
 {
     static const char *const words[] = {[MU_JOB_CANCEL] = "cancel",
@@ -574,12 +574,12 @@ word_read(const json_t *request, const struct mu_api_credentials *credentials,
     const char *word = mu_field_text(request, "word");
     json_int_t id = mu_field_number(request, "id");
 
-    entry->type = MU_JOB_ENTRY_WORD;
+    entry->type = MU_JOB_ENTRY_CONTROL;
     entry->id = id > 0 ? (uint64_t)id : 0;
     entry->user = credentials->uid == 0 ? "root" : credentials->user;
     for (unsigned i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         if (mu_text_equal_or_null(word, words[i])) {
-            entry->word = (enum mu_job_word)i;
+            entry->word = (enum mu_job_control)i;
             return 0;
         }
     }
@@ -601,6 +601,6 @@ mu_job_request_read(const json_t *request, const struct mu_api_credentials *cred
     if (form.json) {
         return submission_read(&form, credentials, ret_entry);
     }
-    form.rc = word_read(request, credentials, ret_entry, err);
+    form.rc = control_read(request, credentials, ret_entry, err);
     return form.rc < 0 ? form.rc : tasks_read(request, arena, ret_entry, err);
 }

@@ -60,7 +60,7 @@ may_send(const struct mu_authorize_client *client, const char *name)
 }
 
 static void
-record(struct evaluation *work, const char *key, const char *name, bool is_granted)
+permission_record(struct evaluation *work, const char *key, const char *name, bool is_granted)
 {
     if (!json_object_get(work->granted, key)) {
         (void)json_object_set_new(work->granted, key, json_array());
@@ -148,7 +148,7 @@ resources_probe(struct evaluation *work, const struct mu_doc_element *status)
             continue;
         }
         resource_probe(work, one, id);
-        record(work, "cleanup", id,
+        permission_record(work, "cleanup", id,
                mu_index_find(&work->histories, id) == MU_INDEX_NONE
                    ? access_now(work, status) == MU_ACL_WRITE
                    : mu_index_find(&work->guarded, id) == MU_INDEX_NONE);
@@ -166,7 +166,7 @@ node_probe(struct evaluation *work, struct mu_doc_element *node, bool is_new)
     if (!is_visible(work, name)) {
         return;
     }
-    record(work, "fence", name,
+    permission_record(work, "fence", name,
            mu_authorize_change(work->client, NULL, &fence, work->scratch, &err) == 0);
     probe_add(work, "node", name, node);
     probe_add(work, "standby", name,
@@ -233,7 +233,7 @@ acls_evaluate(struct evaluation *work)
     for (size_t i = 0; i < work->probes.count; i++) {
         const struct probe *probe = &work->probes.items[i];
 
-        record(work, probe->key, probe->name,
+        permission_record(work, probe->key, probe->name,
                mu_acl_get(acl, probe->element, NULL) == MU_ACL_WRITE &&
                    (!probe->created || mu_acl_get(acl, probe->created, NULL) == MU_ACL_WRITE));
     }
@@ -241,11 +241,11 @@ acls_evaluate(struct evaluation *work)
         if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE) {
             is_any_writable = true;
         } else {
-            record(work, "rollback", NULL, false);
+            permission_record(work, "rollback", NULL, false);
         }
     }
-    record(work, "configuration", NULL, is_any_writable);
-    record(work, "rollback", NULL, view->is_open);
+    permission_record(work, "configuration", NULL, is_any_writable);
+    permission_record(work, "rollback", NULL, view->is_open);
     mu_doc_free(trial);
 }
 

@@ -8,7 +8,7 @@
 #include "procedure/procedure_inspect.h"
 #include "replica/body.h"
 #include "replica/feature.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 #include "show/balance.h"
 
 enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10 };
@@ -172,5 +172,5 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
         return error;
     }
     return action != ACTION_CHECK && may_record(client->view, &request, arena) &&
-           mu_state_level(state) >= MU_FEATURE_PROCEDURE && !mu_job_scene_why_unstored(state, arena);
+           mu_state_level(state) >= MU_FEATURE_PROCEDURE && !mu_job_context_why_unstored(state, arena);
 }

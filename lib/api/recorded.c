@@ -41,15 +41,15 @@ mu_recorded_read(const json_t *request, const struct mu_authorize_client *client
 
 /* Takes 'text'. The daemon's own filter knows only the secrets of the present configuration. */
 static char *
-hide_secrets(char *text, const struct mu_sight *sight, const char *user)
+hide_secrets(char *text, const struct mu_status_context *context, const char *user)
 {
     struct mu_acl_view view = {0};
     char *clean;
 
     mu_acl_view_init(&view);
-    (void)mu_acl_view_make(&view, sight->state, &(struct mu_acl_user){user, ""}, true,
-                           sight->wall_ms);
-    clean = mu_acl_view_cut(&view, text, strlen(text), false);
+    (void)mu_acl_view_make(&view, context->state, &(struct mu_acl_user){user, ""}, true,
+                           context->wall_ms);
+    clean = mu_acl_view_filter(&view, text, strlen(text), false);
     mu_acl_view_done(&view);
     free(text);
     return clean;

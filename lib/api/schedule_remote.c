@@ -20,7 +20,7 @@ enum {
 };
 
 static bool
-is_held(const struct mu_state *state, const struct mu_state_node *node, const char *instance,
+is_instance_active(const struct mu_state *state, const struct mu_state_node *node, const char *instance,
         uint32_t primitive)
 {
     return mu_state_find_primitive(state->config, instance) == primitive &&
@@ -35,12 +35,12 @@ is_active_on(const struct mu_state *state, const struct mu_state_node *node, uin
     const struct mu_pending_op *pending = NULL;
 
     for (uint32_t i = 0; i < history->count; i++) {
-        if (is_held(state, node, history->rows[i].op.resource, primitive)) {
+        if (is_instance_active(state, node, history->rows[i].op.resource, primitive)) {
             return true;
         }
     }
     while ((pending = mu_state_next_pending_op(state, node, pending))) {
-        if (is_held(state, node, pending->op.resource, primitive)) {
+        if (is_instance_active(state, node, pending->op.resource, primitive)) {
             return true;
         }
     }

@@ -65,7 +65,7 @@ mu_encoding_character(const unsigned char *text, size_t size,
 
 /* Backups are often kept so. */
 static bool
-is_packed(struct mu_span text)
+is_compressed(struct mu_span text)
 {
     static const char *const marks[] = {"\x1F\x8B", "BZh", "\xFD\x37zXZ",
                                         "PK\x03\x04", "\x28\xB5\x2F\xFD"};
@@ -83,7 +83,7 @@ is_packed(struct mu_span text)
 /* Tells whether the next eight bytes are all plain letters and signs, as nearly all of
  * a configuration is. */
 static bool
-are_plain(const unsigned char *text)
+is_printable_block(const unsigned char *text)
 {
     const uint64_t tops = UINT64_C(0x8080808080808080);
     uint64_t bytes;
@@ -99,7 +99,7 @@ mu_encoding_check(struct mu_span text, struct mu_errbuf *err)
     unsigned line = 1;
     unsigned column = 1;
 
-    if (is_packed(text)) {
+    if (is_compressed(text)) {
         mu_errbuf_set(err, "the file is compressed; decompress it first");
         return -EBADMSG;
     }
@@ -107,7 +107,7 @@ mu_encoding_check(struct mu_span text, struct mu_errbuf *err)
         uint32_t code = 0;
         size_t length;
 
-        if (text.size - i >= sizeof(uint64_t) && are_plain(text.data + i)) {
+        if (text.size - i >= sizeof(uint64_t) && is_printable_block(text.data + i)) {
             column += (unsigned)sizeof(uint64_t);
             i += sizeof(uint64_t);
             continue;
@@ -192,7 +192,7 @@ wide_read(struct mu_arena *arena, struct mu_span bytes, bool is_big)
 
 /* Writes the encoding that an XML declaration names, or "". */
 static void
-declared_read(struct mu_span xml, char *name)
+declared_encoding_read(struct mu_span xml, char *name)
 {
     static const char word[] = "encoding";
     const char *at = (const char *)xml.data;
@@ -236,7 +236,7 @@ is_ascii(struct mu_span text)
 
 /* Obeys the declaration of an XML document. */
 static int
-declared_obey(struct mu_arena *arena, struct mu_span xml,
+declared_encoding_apply(struct mu_arena *arena, struct mu_span xml,
               struct mu_span *ret_text, struct mu_errbuf *err)
 {
     static const char *const own[] = {"UTF-8",    "UTF8",   "US-ASCII",
@@ -248,7 +248,7 @@ declared_obey(struct mu_arena *arena, struct mu_span xml,
     struct mu_text_buffer buffer;
     char name[NAME_SIZE];
 
-    declared_read(xml, name);
+    declared_encoding_read(xml, name);
     *ret_text = xml;
     if (is_among(name, own) || is_ascii(xml)) {
         return 0;
@@ -284,7 +284,7 @@ declared_obey(struct mu_arena *arena, struct mu_span xml,
 
 /* Makes "\r\n", "\r", vertical tabs and form feeds ends of lines. */
 static struct mu_span
-lines_unify(struct mu_arena *arena, struct mu_span text)
+newlines_normalize(struct mu_arena *arena, struct mu_span text)
 {
     unsigned char *made;
     size_t length = 0;
@@ -338,8 +338,8 @@ mu_encoding_decode(struct mu_arena *arena, struct mu_span bytes,
         blanks++;
     }
     if (blanks < bytes.size && bytes.data[blanks] == '<') {
-        return declared_obey(arena, bytes, ret_text, err);
+        return declared_encoding_apply(arena, bytes, ret_text, err);
     }
-    *ret_text = lines_unify(arena, bytes);
+    *ret_text = newlines_normalize(arena, bytes);
     return 0;
 }

@@ -19,7 +19,7 @@ struct name {
 };
 
 static struct name
-split(struct mu_arena *arena, const char *whole)
+name_split(struct mu_arena *arena, const char *whole)
 {
     struct name name = {.whole = whole, .prefix = whole, .digits = "", .suffix = ""};
     size_t end = strcspn(whole, ".");
@@ -65,7 +65,7 @@ compare_names(const void *left, const void *right)
 
 /* "9" is followed by "10" and "09" by "10", but "8" is not followed by "09". */
 static bool
-is_next(const struct name *a, const struct name *b)
+is_consecutive(const struct name *a, const struct name *b)
 {
     return compare_families(a, b) == 0 && b->number == a->number + 1 &&
            (strlen(a->digits) == strlen(b->digits) || (*a->digits != '0' && *b->digits != '0'));
@@ -86,7 +86,7 @@ write_family(struct mu_text_buffer *text, const struct name *names, size_t count
     do {
         size_t last = at;
 
-        while (last + 1 < count && is_next(&names[last], &names[last + 1])) {
+        while (last + 1 < count && is_consecutive(&names[last], &names[last + 1])) {
             last++;
         }
         mu_text_buffer_add(text, "%s%s%s%s", at > 0 ? "," : "", names[at].digits,
@@ -107,7 +107,7 @@ mu_name_ranges_format(struct mu_arena *arena, const char *const *names, size_t c
     size_t at = 0;
 
     for (size_t i = 0; i < count; i++) {
-        sorted[i] = split(arena, names[i]);
+        sorted[i] = name_split(arena, names[i]);
     }
     qsort(sorted, count, sizeof(*sorted), compare_names);
     for (size_t i = 0; i < count; i++) {

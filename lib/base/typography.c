@@ -59,7 +59,7 @@ static const struct {
 };
 
 bool
-mu_typography_look(const char *text, size_t size,
+mu_typography_detect(const char *text, size_t size,
                    struct mu_typography *ret_found)
 {
     uint32_t code = 0;
@@ -86,7 +86,7 @@ mu_typography_look(const char *text, size_t size,
 /* In a value, quotes and dashes may belong to a sentence. Around all of it, or
  * in front of the letter of an option, they do not. */
 bool
-mu_typography_is_doubtful(const char *start, const char *at,
+mu_typography_is_suspicious(const char *start, const char *at,
                           const struct mu_typography *found)
 {
     const char *next = at + found->length;

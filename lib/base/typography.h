@@ -33,12 +33,12 @@ struct mu_typography {
 };
 
 /* Tells whether such a character is at 'text', and which. */
-bool mu_typography_look(const char *text, size_t size,
+bool mu_typography_detect(const char *text, size_t size,
                         struct mu_typography *ret_found);
 
 /* Tells whether the character 'found' at 'at', in a quoted value of the word
  * that begins at 'start', is probably a slip. */
-bool mu_typography_is_doubtful(const char *start, const char *at,
+bool mu_typography_is_suspicious(const char *start, const char *at,
                                const struct mu_typography *found);
 
 #endif /* MU_BASE_TYPOGRAPHY_H */

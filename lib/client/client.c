@@ -80,7 +80,7 @@ muster_request(const char *name)
 }
 
 static int
-set(struct muster_value *request, const char *member, json_t *value)
+field_set(struct muster_value *request, const char *member, json_t *value)
 {
     if (!value) {
         return -EINVAL; /* No UTF-8, or no memory. */
@@ -91,20 +91,20 @@ set(struct muster_value *request, const char *member, json_t *value)
 int
 muster_set_text(struct muster_value *request, const char *member, const char *text)
 {
-    return set(request, member, json_string(text));
+    return field_set(request, member, json_string(text));
 }
 
 int
 muster_set_number(struct muster_value *request, const char *member,
                   long long number)
 {
-    return set(request, member, json_integer(number));
+    return field_set(request, member, json_integer(number));
 }
 
 int
 muster_set_flag(struct muster_value *request, const char *member, bool flag)
 {
-    return set(request, member, json_boolean(flag));
+    return field_set(request, member, json_boolean(flag));
 }
 
 int
@@ -180,7 +180,7 @@ muster_free(struct muster_value *value)
 
 /* One step: a member of an object or an item of a list. */
 static const json_t *
-step(const json_t *at, const char *word)
+child_get(const json_t *at, const char *word)
 {
     char *end = NULL;
     unsigned long index;
@@ -209,7 +209,7 @@ muster_get(const struct muster_value *value, const char *path)
         }
         memcpy(word, path, length);
         word[length] = '\0';
-        at = step(at, word);
+        at = child_get(at, word);
         path += length + (path[length] == '.');
     }
     return (const struct muster_value *)at;

@@ -286,7 +286,7 @@ copy_text(const struct mu_frame *frame)
 }
 
 static int
-event_keep(struct mu_connection *connection, const struct mu_frame *frame)
+event_enqueue(struct mu_connection *connection, const struct mu_frame *frame)
 {
     struct waiting_event **place = &connection->events;
     struct waiting_event *event = calloc(1, sizeof(*event));
@@ -330,7 +330,7 @@ frame_wait(struct mu_connection *connection, enum mu_frame_kind kind,
             }
             error = -ENOMEM;
         } else if (!error && frame.kind == MU_FRAME_EVENT) {
-            error = event_keep(connection, &frame);
+            error = event_enqueue(connection, &frame);
         } else if (!error) {
             error = -EBADMSG;
         }

@@ -7,7 +7,7 @@
 #include "crm/acl_paths.h"
 #include "doc/doc_path.h"
 #include "model/acl_root.h"
-#include "model/acl_tell.h"
+#include "model/acl_summary.h"
 #include "model/names.h"
 
 static bool
@@ -41,7 +41,7 @@ holder_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
     struct mu_acl_user user;
     const char *reason;
 
-    if (!mu_acl_tell_user(holder, &user) || is_acknowledged(holder)) {
+    if (!mu_acl_summary_make_user(holder, &user) || is_acknowledged(holder)) {
         return;
     }
     reason = mu_acl_root_reason(report->arena, cib, &user);

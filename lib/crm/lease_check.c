@@ -54,7 +54,7 @@ parameters_check(const struct mu_config_resource *device, struct mu_report *repo
 
         for (uint32_t k = 0; k < block->pairs_count; k++) {
             const struct mu_pair *pair = &block->pairs[k];
-            const char *reason = pair->value ? mu_lease_agent_judge(pair->name, pair->value) : NULL;
+            const char *reason = pair->value ? mu_lease_agent_validate(pair->name, pair->value) : NULL;
 
             if (reason) {
                 mu_report_warning(report, NULL, device->id,
@@ -157,7 +157,7 @@ topology_check(const struct mu_config *config, int64_t now_ms, struct mu_report 
         uint32_t device;
 
         if (config->nodes[i].kind == MU_NODE_MEMBER &&
-            mu_lease_knows(report->arena, &context, node.name, &device) &&
+            mu_lease_allows_target(report->arena, &context, node.name, &device) &&
             !mu_lease_covers(report->arena, &context)) {
             mu_report_warning(report, NULL, NULL,
                               "node \"%.80s\" does not fence itself, because no usable level of "

@@ -72,7 +72,7 @@ blank_length(const char *text, size_t size, bool is_between)
     if (size > 0 && is_blank(*text)) {
         return 1;
     }
-    return mu_typography_look(text, size, &found) &&
+    return mu_typography_detect(text, size, &found) &&
                    (found.kind == MU_TYPOGRAPHY_BLANK ||
                     (is_between && found.kind == MU_TYPOGRAPHY_INVISIBLE))
                ? found.length
@@ -130,7 +130,7 @@ line_scan(struct line *line, const char *stop)
             break;
         }
         if (!line->quote &&
-            mu_typography_look(at, (size_t)(stop - at), &found) &&
+            mu_typography_detect(at, (size_t)(stop - at), &found) &&
             found.kind == MU_TYPOGRAPHY_LINE) {
             line->next = at + found.length;
             stop = at;
@@ -476,7 +476,7 @@ character_judge(struct lexer *lexer, struct source *source, size_t start,
     struct mu_typography found;
     char sentence[SENTENCE_SIZE];
 
-    if (!mu_typography_look(text, source->text.length - position, &found)) {
+    if (!mu_typography_detect(text, source->text.length - position, &found)) {
         return 1;
     }
     if (!quote) {
@@ -494,7 +494,7 @@ character_judge(struct lexer *lexer, struct source *source, size_t start,
     }
     /* A description is for people. */
     if (strncmp(source->text.data + start, "description=", 12) != 0 &&
-        mu_typography_is_doubtful(source->text.data + start, text, &found)) {
+        mu_typography_is_suspicious(source->text.data + start, text, &found)) {
         doubt_note(lexer, source, position,
                    mu_text_make(
                        lexer->arena, "the value contains %s (U+%04X)%s%s%s",

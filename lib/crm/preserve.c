@@ -305,7 +305,7 @@ may_be_saved_record(const struct merge *merge, const struct mu_cib_entry *entry)
 
 /* Decides about an entry that the operator has not declared. */
 static bool
-keeps(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
+keeps_entry(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
 {
     const struct mu_cib_entry *base = merge->base ? mu_cib_entry_find(merge->base, row->key) : NULL;
     const bool is_named =
@@ -354,7 +354,7 @@ entries_decide(struct merge *merge, const struct mu_cib_entries *side)
 
         if ((!one.proposed || one.proposed == entry) &&
             (position > 0 || may_be_saved_record(merge, entry)) &&
-            keeps(merge, &one, position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
+            keeps_entry(merge, &one, position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
             *mu_vec_add(merge->arena, &merge->kept) = one;
             *mu_map_at(&merge->kept_keys, entry->key) = 1;
         }

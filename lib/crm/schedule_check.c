@@ -99,7 +99,7 @@ needs_check(const struct mu_schedule *schedule, const char *id, const struct mu_
 }
 
 static void
-doubts_check(const struct mu_schedule *schedule, const char *id,
+suspicious_values_check(const struct mu_schedule *schedule, const char *id,
              const struct mu_verify_options *options, struct mu_report *report)
 {
     if (mu_calendar_has_long_step(&schedule->due.calendar)) {
@@ -170,7 +170,7 @@ mu_schedule_check_values(const struct mu_config *config, uint32_t index,
         mu_report_set_name(report, report->count - 1, faults.items[i].field);
     }
     if (mu_schedule_config_read(&reader, &place, &schedule) == 0) {
-        doubts_check(&schedule, config->resources[index].id, options, report);
+        suspicious_values_check(&schedule, config->resources[index].id, options, report);
         literals_check(&schedule, config->resources[index].id, report);
         needs_check(&schedule, config->resources[index].id, config, report);
     }

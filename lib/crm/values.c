@@ -110,7 +110,7 @@ value_validate(struct mu_report *report, const struct mu_option *option,
                const char *name, const char *value, const struct mu_word *word)
 {
     const char *fault = option->scope == MU_SCOPE_CLUSTER
-                            ? mu_lease_judge_property(report->arena, name, value)
+                            ? mu_lease_validate_property(report->arena, name, value)
                             : NULL;
 
     if (fault) {

@@ -18,13 +18,13 @@
 #include "crm/bundle_check.h"
 #include "crm/lease_check.h"
 #include "crm/operation.h"
-#include "crm/opposite_check.h"
+#include "crm/contradiction_check.h"
 #include "crm/refs.h"
 #include "crm/remote_check.h"
 #include "crm/role_check.h"
 #include "crm/load_check.h"
 #include "crm/schedule_check.h"
-#include "crm/twin_check.h"
+#include "crm/duplicate_check.h"
 #include "crm/values.h"
 #include "crm/verify_queue.h"
 #include "crm/workspace.h"
@@ -108,7 +108,7 @@ coverage_check(struct verify *verify, const struct mu_config *config)
         uint32_t device;
 
         if (config->options.fencing_enabled && config->nodes[i].kind == MU_NODE_MEMBER &&
-            !mu_lease_knows(&verify->arena, &context, config->nodes[i].name, &device) &&
+            !mu_lease_allows_target(&verify->arena, &context, config->nodes[i].name, &device) &&
             mu_device_cover(&verify->arena, &context, config->nodes[i].name) ==
                 MU_DEVICE_MISSES) {
             const char *hint = mu_device_near_miss(&verify->arena, &context,
@@ -135,8 +135,8 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
         mu_role_check(config, verify->options->now_ms, &found);
     }
     mu_agent_check(config, verify->options->now_ms, &found);
-    mu_twin_check(config, &found);
-    mu_opposite_check(config, &found);
+    mu_duplicate_check(config, &found);
+    mu_contradiction_check(config, &found);
     mu_schedule_check(config, &found);
     mu_acl_check(cib, &found);
     mu_remote_check(config, &found);

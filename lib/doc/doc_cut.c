@@ -39,7 +39,7 @@ tag_end(struct mu_span text, size_t at)
 
 /* Goes behind the next tag. False: there is none, or something else. */
 static bool
-tag_pass(struct mu_span text, struct place *place)
+tag_skip(struct mu_span text, struct place *place)
 {
     const unsigned char *open =
         place->at < text.size
@@ -65,12 +65,12 @@ tag_pass(struct mu_span text, struct place *place)
 /* Finds the last place between children of a section up to 'size_same'. False: what
  * follows is in no section. */
 static bool
-same_end(struct mu_span text, size_t size_same, struct place *ret_place)
+common_prefix_end(struct mu_span text, size_t size_same, struct place *ret_place)
 {
     struct place place = {0};
 
     *ret_place = place;
-    while (tag_pass(text, &place) && place.at <= size_same) {
+    while (tag_skip(text, &place) && place.at <= size_same) {
         if (place.depth <= SECTION_DEPTH) {
             *ret_place = place;
         }
@@ -81,10 +81,10 @@ same_end(struct mu_span text, size_t size_same, struct place *ret_place)
 /* Goes on to the first such place in the same section from which on at most 'rest'
  * bytes follow. */
 static bool
-same_begin(struct mu_span text, size_t rest, struct place *place)
+common_suffix_start(struct mu_span text, size_t rest, struct place *place)
 {
     while (place->depth > SECTION_DEPTH || text.size - place->at > rest) {
-        if (!tag_pass(text, place) || place->depth < SECTION_DEPTH) {
+        if (!tag_skip(text, place) || place->depth < SECTION_DEPTH) {
             return false;
         }
     }
@@ -125,11 +125,11 @@ mu_doc_cut(struct mu_arena *arena, struct mu_span *before, struct mu_span *after
     struct place old;
     struct place new;
 
-    if (!same_end(*before, head, &from)) {
+    if (!common_prefix_end(*before, head, &from)) {
         return;
     }
     old = new = from;
-    if (same_begin(*before, tail, &old) && same_begin(*after, tail, &new) &&
+    if (common_suffix_start(*before, tail, &old) && common_suffix_start(*after, tail, &new) &&
         before->size - old.at == after->size - new.at) {
         *before = part_make(arena, *before, &from, old.at);
         *after = part_make(arena, *after, &from, new.at);

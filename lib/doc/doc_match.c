@@ -6,14 +6,14 @@
 #include "doc/doc_private.h"
 
 static bool
-is_namesake(const struct mu_doc_element *node, const char *name, const char *id)
+has_name_and_id(const struct mu_doc_element *node, const char *name, const char *id)
 {
     return mu_doc_is(node, name) &&
            mu_text_equal_or_null(mu_doc_get(node, "id"), id);
 }
 
 const struct mu_doc_element *
-mu_doc_match_twin(const struct mu_doc_element *parent,
+mu_doc_match_counterpart(const struct mu_doc_element *parent,
                   const struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
@@ -21,11 +21,11 @@ mu_doc_match_twin(const struct mu_doc_element *parent,
 
     for (const struct mu_doc_element *one = element->previous; one;
          one = one->previous) {
-        number += is_namesake(one, element->name, id);
+        number += has_name_and_id(one, element->name, id);
     }
     for (const struct mu_doc_element *one = parent->first; one;
          one = one->next) {
-        if (is_namesake(one, element->name, id) && number-- == 0) {
+        if (has_name_and_id(one, element->name, id) && number-- == 0) {
             return one;
         }
     }

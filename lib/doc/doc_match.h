@@ -9,7 +9,7 @@
 /* Returns the child of 'parent' that has the name and id of 'element', and the
  * same number of siblings with that name and id before it; or null. */
 const struct mu_doc_element *
-mu_doc_match_twin(const struct mu_doc_element *parent,
+mu_doc_match_counterpart(const struct mu_doc_element *parent,
                   const struct mu_doc_element *element);
 
 /* Tells whether two elements have the same attributes, in any order. */

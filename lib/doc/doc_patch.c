@@ -21,7 +21,7 @@ struct maker {
 /* A child or an attribute, in the old or the new version of an element. */
 struct slot {
     const struct mu_doc_element *node;
-    struct slot *twin; /* In the other version, or null. */
+    struct slot *counterpart; /* In the other version, or null. */
     struct slot *next_namesake;
     struct slot *first_unmatched; /* Set in the last of all namesakes. */
     bool is_skipped;   /* It no longer counts in positions. */
@@ -125,12 +125,12 @@ position_of(const struct row *row, const struct slot *slot)
 static void
 move_note(const struct row *before, const struct row *after, struct slot *slot)
 {
-    size_t old_position = position_of(before, slot->twin);
+    size_t old_position = position_of(before, slot->counterpart);
     size_t position = position_of(after, slot);
 
     slot->is_moved = old_position != position;
     if (slot->is_moved) {
-        (old_position > position ? slot->twin : slot)->is_skipped = true;
+        (old_position > position ? slot->counterpart : slot)->is_skipped = true;
     }
 }
 
@@ -150,7 +150,7 @@ attribute_moves(const struct maker *maker, const struct mu_doc_element *from,
                               mu_doc_attribute_name(to, k)) &&
                 mu_text_equal(mu_doc_attribute_value(from, i),
                               mu_doc_attribute_value(to, k))) {
-                after.items[k].twin = &before.items[i];
+                after.items[k].counterpart = &before.items[i];
                 move_note(&before, &after, &after.items[k]);
             }
         }
@@ -217,7 +217,7 @@ key_make(struct mu_arena *arena, const struct mu_doc_element *node)
 
 /* Returns an index from each name and id to the last slot of 'row' that has them. */
 static struct mu_index
-namesakes_link(struct mu_arena *arena, const struct row *row)
+duplicates_link(struct mu_arena *arena, const struct row *row)
 {
     struct mu_index index;
 
@@ -237,10 +237,10 @@ namesakes_link(struct mu_arena *arena, const struct row *row)
 /* Namesakes are matched in order. A comment has no name, so its twin has the same text at the same
  * position. */
 static struct slot *
-twin_take(const struct row *after, const struct mu_index *index, const struct mu_doc_element *node,
+counterpart_take(const struct row *after, const struct mu_index *index, const struct mu_doc_element *node,
           size_t position)
 {
-    struct slot *twin;
+    struct slot *counterpart;
     uint32_t last;
 
     if (mu_doc_kind(node) == MU_DOC_COMMENT) {
@@ -251,11 +251,11 @@ twin_take(const struct row *after, const struct mu_index *index, const struct mu
                    : NULL;
     }
     last = mu_index_find(index, key_make(index->arena, node));
-    twin = last < after->count ? after->items[last].first_unmatched : NULL;
-    if (twin) {
-        after->items[last].first_unmatched = twin->next_namesake;
+    counterpart = last < after->count ? after->items[last].first_unmatched : NULL;
+    if (counterpart) {
+        after->items[last].first_unmatched = counterpart->next_namesake;
     }
-    return twin;
+    return counterpart;
 }
 
 static void
@@ -290,13 +290,13 @@ moves_note(const struct maker *maker, const struct row *before,
     for (size_t i = 0; i < after->count; i++) {
         struct slot *slot = &after->items[i];
 
-        if (!slot->twin) {
+        if (!slot->counterpart) {
             slot->is_skipped = true;
         } else if (maker->is_exact) {
             move_note(before, after, slot);
         } else {
-            slot->is_moved = slot->twin < passed;
-            passed = slot->is_moved ? passed : slot->twin;
+            slot->is_moved = slot->counterpart < passed;
+            passed = slot->is_moved ? passed : slot->counterpart;
         }
     }
 }
@@ -312,22 +312,22 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
     struct row before = row_make(maker, from);
     struct row after = row_make(maker, to);
     size_t kept = 0;
-    const struct mu_index index = namesakes_link(maker->arena, &after);
+    const struct mu_index index = duplicates_link(maker->arena, &after);
 
     for (size_t i = 0; i < before.count; i++) {
         const struct mu_doc_element *node = before.items[i].node;
-        struct slot *twin = twin_take(&after, &index, node, kept);
+        struct slot *counterpart = counterpart_take(&after, &index, node, kept);
 
-        before.items[i].is_skipped = !twin;
-        if (twin) {
-            twin->twin = &before.items[i];
+        before.items[i].is_skipped = !counterpart;
+        if (counterpart) {
+            counterpart->counterpart = &before.items[i];
             kept++;
         }
-        if (is_deleting && !twin) {
+        if (is_deleting && !counterpart) {
             deletion_add(maker, node, path, kept);
         } else if (is_deleting && mu_doc_first_node(node) &&
-                   !mu_doc_match_trees(node, twin->node, true)) {
-            elements_compare(maker, node, twin->node,
+                   !mu_doc_match_trees(node, counterpart->node, true)) {
+            elements_compare(maker, node, counterpart->node,
                              path_of(maker->arena, path, node), true);
         }
     }
@@ -339,16 +339,16 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
     for (size_t i = 0; i < after.count; i++) {
         const struct slot *slot = &after.items[i];
 
-        if (!slot->twin) {
+        if (!slot->counterpart) {
             struct mu_doc_element *change = change_add(maker, "create", path);
 
             position_set(maker, change, i);
             mu_doc_append(change, mu_doc_make_copy(maker->patch, slot->node));
         } else if (mu_doc_kind(slot->node) == MU_DOC_ELEMENT &&
-                   (slot->is_moved || !mu_doc_match_trees(slot->twin->node, slot->node, true))) {
-            const char *own = path_of(maker->arena, path, slot->twin->node);
+                   (slot->is_moved || !mu_doc_match_trees(slot->counterpart->node, slot->node, true))) {
+            const char *own = path_of(maker->arena, path, slot->counterpart->node);
 
-            elements_compare(maker, slot->twin->node, slot->node, own, false);
+            elements_compare(maker, slot->counterpart->node, slot->node, own, false);
             if (slot->is_moved) {
                 position_set(maker, change_add(maker, "move", own), i);
             }

@@ -569,7 +569,7 @@ typography_find(const struct reader *reader, struct mu_typography *ret_found)
     const xmlParserInput *input = reader->parser->input;
 
     return input && input->cur && input->cur < input->end &&
-           mu_typography_look((const char *)input->cur,
+           mu_typography_detect((const char *)input->cur,
                               (size_t)(input->end - input->cur), ret_found);
 }
 

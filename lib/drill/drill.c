@@ -21,7 +21,7 @@ static const char supplying_services[] =
     "containerd docker iscsid libvirtd multipathd open-iscsi tgt";
 
 static size_t
-cell(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node)
+matrix_index(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node)
 {
     return (size_t)resource * scope->snapshot->status->nodes_count + node;
 }
@@ -116,7 +116,7 @@ bans_read(struct mu_drill_scope *scope, const struct mu_plan *plan)
 
         for (uint32_t k = 0; one->scores && one->config != MU_CONFIG_NONE && k < plan->nodes_count;
              k++) {
-            scope->is_banned[cell(scope, one->config, k)] = one->scores[k] == INT32_MIN;
+            scope->is_banned[matrix_index(scope, one->config, k)] = one->scores[k] == INT32_MIN;
         }
     }
     for (uint32_t i = 0; i < plan->reasons_count; i++) {
@@ -125,14 +125,14 @@ bans_read(struct mu_drill_scope *scope, const struct mu_plan *plan)
 
         if ((one->kind == MU_REASON_EXCLUSIVE || one->kind == MU_REASON_MEMBERS_ONLY) &&
             resource != MU_CONFIG_NONE && one->node != MU_PLAN_NONE) {
-            scope->is_banned[cell(scope, resource, one->node)] = true;
+            scope->is_banned[matrix_index(scope, resource, one->node)] = true;
         }
     }
     for (uint32_t i = 0; i < plan->bans_count; i++) {
         const struct mu_plan_ban *ban = &plan->bans[i];
 
         if (ban->score <= -MU_SCORE_INFINITY && !ban->is_promoted_only) {
-            scope->is_banned[cell(scope, ban->resource, ban->node)] = true;
+            scope->is_banned[matrix_index(scope, ban->resource, ban->node)] = true;
         }
     }
 }
@@ -144,10 +144,10 @@ bans_propagate(struct mu_drill_scope *scope, uint32_t node)
         is_changed = false;
         for (size_t i = 0; i < scope->edges.count; i++) {
             const struct mu_drill_edge *edge = &scope->edges.items[i];
-            bool *is_banned = &scope->is_banned[cell(scope, edge->dependent, node)];
+            bool *is_banned = &scope->is_banned[matrix_index(scope, edge->dependent, node)];
 
             if (edge->is_colocated && !*is_banned &&
-                scope->is_banned[cell(scope, edge->primary, node)]) {
+                scope->is_banned[matrix_index(scope, edge->primary, node)]) {
                 *is_banned = true;
                 is_changed = true;
             }
@@ -170,7 +170,7 @@ mu_drill_scope_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
         const struct mu_plan_placement *place = &plan->before[i];
 
         if (place->primitive != MU_CONFIG_NONE && place->node != MU_PLAN_NONE) {
-            scope->roles[cell(scope, place->primitive, place->node)] = place->role;
+            scope->roles[matrix_index(scope, place->primitive, place->node)] = place->role;
         }
     }
     edges_make(scope);
@@ -199,7 +199,7 @@ mu_drill_is_current(const struct mu_drill_scope *scope, uint32_t resource,
     }
     return index != MU_CONFIG_NONE &&
            now->status->nodes_count == scope->snapshot->status->nodes_count &&
-           memcmp(&scope->roles[cell(scope, resource, 0)], &next->roles[cell(next, index, 0)],
+           memcmp(&scope->roles[matrix_index(scope, resource, 0)], &next->roles[matrix_index(next, index, 0)],
                   now->status->nodes_count * sizeof(*next->roles)) == 0;
 }
 
@@ -210,8 +210,8 @@ mu_drill_find_reference(const struct mu_drill_scope *scope, uint32_t resource)
     uint32_t found = MU_CONFIG_NONE;
 
     for (uint32_t i = 0; i < scope->snapshot->status->nodes_count; i++) {
-        if (scope->roles[cell(scope, resource, i)] > highest) {
-            highest = scope->roles[cell(scope, resource, i)];
+        if (scope->roles[matrix_index(scope, resource, i)] > highest) {
+            highest = scope->roles[matrix_index(scope, resource, i)];
             found = i;
         }
     }
@@ -223,13 +223,13 @@ mu_drill_is_candidate(const struct mu_drill_scope *scope, uint32_t resource, uin
 {
     const struct mu_config *config = scope->snapshot->config;
     uint32_t index = scope->snapshot->status->nodes[node].config_node;
-    enum mu_role role = scope->roles[cell(scope, resource, node)];
+    enum mu_role role = scope->roles[matrix_index(scope, resource, node)];
 
     if (index != MU_CONFIG_NONE && (config->nodes[index].remote_kind == MU_REMOTE_KIND_BUNDLE ||
                                     config->nodes[index].container == resource)) {
         return false;
     }
-    return !scope->is_banned[cell(scope, resource, node)] && role != MU_ROLE_STARTED &&
+    return !scope->is_banned[matrix_index(scope, resource, node)] && role != MU_ROLE_STARTED &&
            role != MU_ROLE_PROMOTED;
 }
 
@@ -307,7 +307,7 @@ mount_of(const struct mu_params_context *context, struct mu_arena *arena)
 
 /* Route validates that its gateway is reachable, which it might be only from a floating address. */
 static bool
-supplies(const struct mu_config_resource *first, const struct mu_config_resource *then,
+provides_dependency(const struct mu_config_resource *first, const struct mu_config_resource *then,
          struct mu_arena *arena)
 {
     if (first->agent_class != MU_AGENT_OCF &&
@@ -333,10 +333,10 @@ supplier_find(const struct mu_drill_scope *scope, uint32_t resource, uint32_t no
                          (device && strncmp(device, "/dev/drbd", strlen("/dev/drbd")) != 0);
 
     for (uint32_t i = 0; i < context.config->resources_count; i++) {
-        enum mu_role role = scope->roles[cell(scope, i, node)];
+        enum mu_role role = scope->roles[matrix_index(scope, i, node)];
 
         if (is_prerequisite[i] && resources[i].kind == MU_RESOURCE_PRIMITIVE &&
-            supplies(&resources[i], &resources[resource], arena) &&
+            provides_dependency(&resources[i], &resources[resource], arena) &&
             (role <= MU_ROLE_STOPPED || (role == MU_ROLE_UNPROMOTED && needs_primary))) {
             return resources[i].id;
         }
@@ -354,14 +354,14 @@ mu_drill_site_make(const struct mu_drill_scope *scope, uint32_t resource, uint32
                                  .accepted = accepted ? accepted : "",
                                  .node = context.node->name,
                                  .is_active =
-                                     scope->roles[cell(scope, resource, node)] > MU_ROLE_STOPPED};
+                                     scope->roles[matrix_index(scope, resource, node)] > MU_ROLE_STOPPED};
 
     for (uint32_t i = 0; i < context.config->resources_count; i++) {
         const struct mu_config_resource *other = &context.config->resources[i];
         const char *value;
 
         if (i == resource || other->kind != MU_RESOURCE_PRIMITIVE ||
-            scope->roles[cell(scope, i, node)] > MU_ROLE_STOPPED) {
+            scope->roles[matrix_index(scope, i, node)] > MU_ROLE_STOPPED) {
             continue;
         }
         context.resource = i;

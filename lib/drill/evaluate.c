@@ -106,7 +106,7 @@ mentions(const char *text, const char *word)
 
 /* Returns what the cluster would provide first and might explain a failed validation, or null. */
 static const char *
-validation_excuse(const struct evaluation *evaluation, const char *output)
+validation_dependency_find(const struct evaluation *evaluation, const char *output)
 {
     const struct mu_drill_site *site = evaluation->site;
 
@@ -129,14 +129,14 @@ validation_excuse(const struct evaluation *evaluation, const char *output)
 
 /* Returns the absent dependency because of which a subject cannot be tested, or null. */
 static const char *
-excuse_find(const struct evaluation *evaluation, const json_t *own, const json_t *active)
+absent_dependency_find(const struct evaluation *evaluation, const json_t *own, const json_t *active)
 {
     const struct mu_drill_site *site = evaluation->site;
     const char *mount = mount_of(site, own);
 
     if (mu_drill_is(own, "check", "validate-all")) {
         return *mu_drill_text(own, "fault")
-                   ? validation_excuse(evaluation, mu_drill_text(own, "detail"))
+                   ? validation_dependency_find(evaluation, mu_drill_text(own, "detail"))
                    : NULL;
     }
     mount = mount ? mount : mount_of(site, active);
@@ -239,7 +239,7 @@ presence_compare(const struct evaluation *evaluation, const json_t *own, const j
 static struct outcome
 subject_evaluate(const struct evaluation *evaluation, const json_t *own, const json_t *active)
 {
-    const char *excuse = excuse_find(evaluation, own, active);
+    const char *excuse = absent_dependency_find(evaluation, own, active);
     const char *fault = mu_drill_text(own, "fault");
     int64_t need = mu_field_number(own, "need");
 

@@ -121,7 +121,7 @@ is_valid(const json_t *row)
 
 /* Returns whether the test of 'row' could not have repeated the finding 'old'. */
 static bool
-is_weaker(const json_t *row, const json_t *old)
+is_less_thorough(const json_t *row, const json_t *old)
 {
     return mu_drill_is(row, "result", "not tested") ||
            (mu_drill_is(old, "result", "failed") && mu_field_is_true(old, "compared") &&
@@ -130,7 +130,7 @@ is_weaker(const json_t *row, const json_t *old)
 }
 
 void
-mu_drill_results_enter(json_t *table, json_t *rows)
+mu_drill_results_record(json_t *table, json_t *rows)
 {
     const char *key;
     json_t *row;
@@ -141,7 +141,7 @@ mu_drill_results_enter(json_t *table, json_t *rows)
         int64_t serial = mu_field_number(old, "serial") + 1;
         int64_t at_ms = mu_field_number(row, "at");
 
-        if (is_valid(row) && !(is_finding(old) && is_weaker(row, old))) {
+        if (is_valid(row) && !(is_finding(old) && is_less_thorough(row, old))) {
             mu_field_set(row, "serial", json_integer(serial > at_ms ? serial : at_ms));
             mu_field_set(table, key, json_incref(row));
         }

@@ -21,7 +21,7 @@ void mu_drill_results_add(json_t *table, const json_t *test, const struct mu_sna
 
 /* Enters the rows of a drill that has just finished, whatever the clocks are. A finding stays if
  * its node was not tested, and a failure if the comparison that found it was not repeated. */
-void mu_drill_results_enter(json_t *table, json_t *rows);
+void mu_drill_results_record(json_t *table, json_t *rows);
 
 /* Merges the table of another node. Returns whether 'table' has changed. */
 bool mu_drill_results_merge(json_t *table, json_t *other);

@@ -46,7 +46,7 @@ mu_guard_arming_is_wanted(const struct mu_guard *guard)
 }
 
 int64_t
-mu_guard_arming_third_ms(const struct mu_guard *guard)
+mu_guard_arming_third_voter_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     int witness = mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID);
@@ -101,11 +101,11 @@ binding_make(const struct mu_guard *guard)
 }
 
 static void
-announce(struct mu_guard *guard, enum mu_guard_phase phase)
+phase_announce(struct mu_guard *guard, enum mu_guard_phase phase)
 {
     guard->arming.phase = phase;
     guard->arming.announced_ms = guard->holder.stamp_ms + 1;
-    mu_guard_holder_hurry(guard);
+    mu_guard_holder_renew_now(guard);
 }
 
 static void
@@ -114,7 +114,7 @@ unbind(struct mu_guard *guard)
     guard->arming.phase = MU_GUARD_FREE;
     guard->memory.deadline_ms = INT64_MAX;
     (void)mu_guard_record_touch(guard);
-    mu_guard_holder_hurry(guard);
+    mu_guard_holder_renew_now(guard);
 }
 
 static void
@@ -123,12 +123,12 @@ terms_follow(struct mu_guard *guard)
     if (mu_guard_terms_equal(&guard->arming.terms, &guard->policy.terms)) {
         return;
     }
-    mu_guard_disks_forget(guard, &guard->policy.terms);
-    mu_guard_revoker_forget(guard);
+    mu_guard_disks_reset(guard, &guard->policy.terms);
+    mu_guard_revoker_clear_votes(guard);
     memset(guard->holder.links, 0, sizeof(guard->holder.links));
     mu_guard_copy_terms(&guard->arming.terms, &guard->policy.terms);
     (void)mu_guard_record_touch(guard);
-    mu_guard_holder_hurry(guard);
+    mu_guard_holder_renew_now(guard);
 }
 
 /* musterd starts work without asking while the node is free and the guard is not connected,
@@ -144,12 +144,12 @@ may_bind(const struct mu_guard *guard)
            guard->device.test == MU_GUARD_NO_TEST &&
            guard->device.asked_ms == mu_guard_arming_asked_ms(guard) &&
            mu_guard_watchdog_fits(guard, deadline_ms) && mu_guard_holder_is_viable(guard, 0) &&
-           mu_guard_is_fresh(guard, mu_guard_arming_third_ms(guard)) &&
+           mu_guard_is_fresh(guard, mu_guard_arming_third_voter_ms(guard)) &&
            (terms->disks_count == 0 || mu_guard_is_fresh(guard, mu_guard_disks_granted_ms(guard)));
 }
 
 static bool
-has_leaver(const struct mu_guard *guard)
+has_leaving_voter(const struct mu_guard *guard)
 {
     for (uint32_t i = 0; i < guard->arming.terms.voters_count; i++) {
         const struct mu_guard_link *link = &guard->holder.links[i];
@@ -167,7 +167,7 @@ static const char *
 release_cause(const struct mu_guard *guard)
 {
     const struct mu_guard_arming *arming = &guard->arming;
-    int64_t third_ms = mu_guard_arming_third_ms(guard);
+    int64_t third_ms = mu_guard_arming_third_voter_ms(guard);
 
     if (!mu_guard_arming_is_wanted(guard)) {
         return "self-fencing is not wanted on this node now";
@@ -180,7 +180,7 @@ release_cause(const struct mu_guard *guard)
         (guard->device.state == MU_GUARD_OPEN && arming->binding.wait_ms != wait_ms(guard))) {
         return "the voters, the disks or the timeouts have changed";
     }
-    if (guard->memory.is_holding && has_leaver(guard) && !mu_guard_holder_is_viable(guard, 0)) {
+    if (guard->memory.is_holding && has_leaving_voter(guard) && !mu_guard_holder_is_viable(guard, 0)) {
         return "a voter that its lease depends on is shutting down";
     }
     third_ms = third_ms > guard->started_ms ? third_ms : guard->started_ms;
@@ -212,7 +212,7 @@ bound_consider(struct mu_guard *guard)
 
     if (cause) {
         mu_guard_trace(guard, MU_TRACE_INFO, "disarming this node: %s", cause);
-        announce(guard, MU_GUARD_RELEASING);
+        phase_announce(guard, MU_GUARD_RELEASING);
     }
     if ((arming->phase == MU_GUARD_RELEASING && is_release_known(guard)) ||
         (guard->policy.may_drop && !guard->memory.is_holding && !mu_guard_has_lease(guard))) {
@@ -229,7 +229,7 @@ binding_consider(struct mu_guard *guard)
     if (release_cause(guard) || guard->store.fault[0] != '\0' || !guard->policy.is_connected) {
         unbind(guard);
     } else if (guard->store.stored >= arming->version && may_bind(guard)) {
-        announce(guard, MU_GUARD_BOUND);
+        phase_announce(guard, MU_GUARD_BOUND);
         guard->memory.deadline_ms = 0;
         mu_guard_holder_extend(guard);
         mu_guard_trace(guard, MU_TRACE_INFO,

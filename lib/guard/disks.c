@@ -11,7 +11,7 @@
 #include "guard/guard_private.h"
 
 void
-mu_guard_disks_forget(struct mu_guard *guard, const struct mu_guard_terms *next)
+mu_guard_disks_reset(struct mu_guard *guard, const struct mu_guard_terms *next)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
 
@@ -102,12 +102,12 @@ mu_guard_disks_submit(struct mu_guard *guard)
         if (disk->is_beating) {
             request.pills_count = mu_guard_revoker_pills(guard, disk, &request.pills);
         }
-        mu_guard_add(guard, MU_GUARD_EFFECT_DISK)->disk = request;
+        mu_guard_add_effect(guard, MU_GUARD_EFFECT_DISK)->disk = request;
     }
 }
 
 static void
-user_pill_obey(struct mu_guard *guard, const char *path, const struct mu_guard_disk_result *result)
+user_pill_execute(struct mu_guard *guard, const char *path, const struct mu_guard_disk_result *result)
 {
     const char *from = mu_text_make(&guard->scratch, "from \"%s\" on disk \"%s\"",
                                     result->sender, path);
@@ -131,7 +131,7 @@ mailbox_take(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_
 {
     struct mu_guard_disk *disk = &guard->disks[index];
     bool is_new = result->pill != disk->pill || disk->is_clearing;
-    bool is_deadly = result->pill != MU_GUARD_PILL_TEST && result->pill != MU_GUARD_PILL_EXIT;
+    bool is_fatal = result->pill != MU_GUARD_PILL_TEST && result->pill != MU_GUARD_PILL_EXIT;
 
     disk->pill = result->pill;
     if (result->pill == MU_GUARD_PILL_NONE) {
@@ -139,10 +139,10 @@ mailbox_take(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_
     } else if (!disk->is_known) { /* It was meant for an earlier boot. */
         disk->is_pill_stale = true;
         disk->is_start_refused =
-            is_deadly && guard->policy.is_start_clean && !guard->memory.is_holding;
+            is_fatal && guard->policy.is_start_clean && !guard->memory.is_holding;
     } else if (!result->is_from_guard && (is_new || !disk->is_pill_stale)) {
         disk->is_pill_stale = true;
-        user_pill_obey(guard, guard->arming.terms.disks[index], result);
+        user_pill_execute(guard, guard->arming.terms.disks[index], result);
     } else if (is_new) {
         disk->is_pill_stale = false;
         disk->pill_ms = guard->now_ms;
@@ -151,7 +151,7 @@ mailbox_take(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_
 }
 
 static void
-beats_take(struct mu_guard *guard, struct mu_guard_disk *disk,
+heartbeats_record(struct mu_guard *guard, struct mu_guard_disk *disk,
            const struct mu_guard_disk_result *result)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
@@ -230,7 +230,7 @@ mu_guard_disks_result(struct mu_guard *guard, const struct mu_guard_disk_result 
     if (disk->is_beating) {
         disk->granted_ms = disk->submitted_ms;
     }
-    beats_take(guard, disk, result);
+    heartbeats_record(guard, disk, result);
     mailbox_take(guard, index, result);
     if (guard->was_start_refused != mu_guard_disks_refuse_start(guard)) {
         guard->was_start_refused = !guard->was_start_refused;

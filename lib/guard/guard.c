@@ -34,12 +34,12 @@ mu_guard_free(struct mu_guard *guard)
 
 /* The next process concludes from the memory that the watchdog runs, so that must be true. */
 static void
-remember(struct mu_guard *guard)
+state_save(struct mu_guard *guard)
 {
     const struct mu_guard_memory *now = &guard->memory;
     struct mu_guard_memory *kept = &guard->remembered;
 
-    if (mu_guard_must_watch(guard) && !guard->device.is_running) {
+    if (mu_guard_needs_watchdog(guard) && !guard->device.is_running) {
         return;
     }
     if (now->lease_id != kept->lease_id || now->deadline_ms != kept->deadline_ms ||
@@ -51,11 +51,11 @@ remember(struct mu_guard *guard)
 }
 
 struct mu_guard_effect *
-mu_guard_add(struct mu_guard *guard, enum mu_guard_effect_type type)
+mu_guard_add_effect(struct mu_guard *guard, enum mu_guard_effect_type type)
 {
     struct mu_guard_effect *effect;
 
-    remember(guard);
+    state_save(guard);
     effect = mu_vec_add(&guard->scratch, &guard->effects);
     effect->type = type;
     return effect;
@@ -64,7 +64,7 @@ mu_guard_add(struct mu_guard *guard, enum mu_guard_effect_type type)
 void
 mu_guard_trace(struct mu_guard *guard, enum mu_trace_level level, const char *format, ...)
 {
-    struct mu_guard_effect *effect = mu_guard_add(guard, MU_GUARD_EFFECT_TRACE);
+    struct mu_guard_effect *effect = mu_guard_add_effect(guard, MU_GUARD_EFFECT_TRACE);
     va_list args;
 
     effect->trace.level = level;
@@ -76,7 +76,7 @@ mu_guard_trace(struct mu_guard *guard, enum mu_trace_level level, const char *fo
 void
 mu_guard_reset(struct mu_guard *guard, enum mu_guard_action action, const char *cause)
 {
-    struct mu_guard_effect *effect = mu_guard_add(guard, MU_GUARD_EFFECT_RESET);
+    struct mu_guard_effect *effect = mu_guard_add_effect(guard, MU_GUARD_EFFECT_RESET);
 
     effect->reset.action = action;
     effect->reset.cause = cause;
@@ -114,7 +114,7 @@ boot(struct mu_guard *guard, const struct mu_guard_boot *event)
     mu_guard_holder_check(guard);
     if (!guard->has_ended) {
         mu_guard_watchdog_boot(guard);
-        mu_guard_holder_hurry(guard);
+        mu_guard_holder_renew_now(guard);
     }
 }
 
@@ -125,7 +125,7 @@ policy_take(struct mu_guard *guard, const struct mu_guard_order *order)
     bool is_on = order->terms.voters_count > 0;
 
     if (order->may_drop && !is_on) {
-        mu_guard_voter_forget(guard);
+        mu_guard_voter_clear_bindings(guard);
     }
     if ((is_on ? mu_guard_terms_equal(&policy->terms, &order->terms)
                : policy->terms.voters_count == 0) &&
@@ -138,9 +138,9 @@ policy_take(struct mu_guard *guard, const struct mu_guard_order *order)
     if (is_on) {
         mu_guard_keys_change(guard, order->terms.key);
         /* Before too: a removed node might have announced its binding once more. */
-        mu_guard_voter_forget_strangers(guard);
+        mu_guard_voter_clear_unlisted(guard);
         mu_guard_copy_terms(&policy->terms, &order->terms);
-        mu_guard_voter_forget_strangers(guard);
+        mu_guard_voter_clear_unlisted(guard);
     } else {
         policy->terms.voters_count = policy->terms.disks_count = 0;
     }
@@ -149,7 +149,7 @@ policy_take(struct mu_guard *guard, const struct mu_guard_order *order)
     policy->is_start_clean = order->is_start_clean;
     policy->action = order->action;
     (void)mu_guard_record_touch(guard);
-    mu_guard_holder_hurry(guard);
+    mu_guard_holder_renew_now(guard);
 }
 
 /* Null stands for a musterd that has gone. */
@@ -201,7 +201,7 @@ datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
                !mu_guard_voter_renew(guard, &packet, &reply)) {
         return;
     }
-    mu_guard_add(guard, MU_GUARD_EFFECT_SEND)->send = (struct mu_guard_datagram){
+    mu_guard_add_effect(guard, MU_GUARD_EFFECT_SEND)->send = (struct mu_guard_datagram){
         mu_guard_encode_packet(&reply, key ? *key : (struct mu_digest){0}, &guard->scratch),
         datagram->peer};
     mu_guard_keys_retire(guard);
@@ -258,7 +258,7 @@ report_consider(struct mu_guard *guard)
     id = mu_digest_of(bytes.data, bytes.size).low | 1;
     if (id != guard->report_id) {
         guard->report_id = id;
-        (void)mu_guard_add(guard, MU_GUARD_EFFECT_REPORT);
+        (void)mu_guard_add_effect(guard, MU_GUARD_EFFECT_REPORT);
     }
 }
 
@@ -266,7 +266,7 @@ report_consider(struct mu_guard *guard)
 static bool
 may_exit(const struct mu_guard *guard)
 {
-    bool must_watch = mu_guard_must_watch(guard);
+    bool must_watch = mu_guard_needs_watchdog(guard);
 
     if (must_watch && !mu_guard_watchdog_fits(guard, guard->memory.deadline_ms)) {
         return false;
@@ -281,7 +281,7 @@ leave_consider(struct mu_guard *guard)
 {
     if (guard->leave_ms != 0 && may_exit(guard)) {
         mu_guard_watchdog_leave(guard);
-        (void)mu_guard_add(guard, MU_GUARD_EFFECT_EXIT);
+        (void)mu_guard_add_effect(guard, MU_GUARD_EFFECT_EXIT);
         guard->has_ended = true;
     }
 }
@@ -326,7 +326,7 @@ mu_guard_step(struct mu_guard *guard, const struct mu_guard_event *event,
     }
     if (!guard->has_ended) {
         consider(guard);
-        remember(guard);
+        state_save(guard);
     }
     *ret_effects = (struct mu_guard_effects){guard->effects.items, (uint32_t)guard->effects.count};
 }

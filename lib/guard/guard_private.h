@@ -49,7 +49,7 @@ struct mu_guard_peer {
     uint64_t session;
     uint64_t challenge; /* What the next session must echo. */
     int64_t stamp_ms;   /* Of its newest RENEW, on its own clock. */
-    int64_t heard_ms;
+    int64_t last_received_ms;
     int64_t back_ms;    /* When it last ended a silence. */
     int64_t expiry_ms;  /* When the last grant has run out. */
     int64_t blocked_ms; /* Until when it gets no grant. */
@@ -184,7 +184,7 @@ struct mu_guard_op {
     enum mu_guard_verdict verdict;
     bool is_ordered;     /* It is in musterd's newest order. */
     bool may_block;
-    int64_t begun_ms;
+    int64_t start_ms;
     int64_t hopeful_ms;  /* When it could last block. */
     int64_t expired_ms;  /* When the voters had proven their part; the disks must confirm. */
     uint64_t binding_id; /* For which they had. */
@@ -230,7 +230,7 @@ mu_guard_is_bound(const struct mu_guard *guard)
 
 /* Tells whether the watchdog has to run. */
 static inline bool
-mu_guard_must_watch(const struct mu_guard *guard)
+mu_guard_needs_watchdog(const struct mu_guard *guard)
 {
     return mu_guard_is_bound(guard) && guard->memory.is_holding;
 }
@@ -248,7 +248,7 @@ mu_guard_is_fresh(const struct mu_guard *guard, int64_t at_ms)
 }
 
 /* guard.c. Adding an effect first adds a REMEMBER if the memory has changed. */
-struct mu_guard_effect *mu_guard_add(struct mu_guard *guard, enum mu_guard_effect_type type);
+struct mu_guard_effect *mu_guard_add_effect(struct mu_guard *guard, enum mu_guard_effect_type type);
 MU_PRINTF(3, 4)
 void mu_guard_trace(struct mu_guard *guard, enum mu_trace_level level, const char *format, ...);
 void mu_guard_reset(struct mu_guard *guard, enum mu_guard_action action, const char *cause);
@@ -267,7 +267,7 @@ const struct mu_digest *mu_guard_keys_find(const struct mu_guard *guard, uint64_
 /* Forgets the former key if no node needs it any more. */
 void mu_guard_keys_retire(struct mu_guard *guard);
 /* Returns a second key with which this holder addresses 'voter_id', or null. */
-const struct mu_digest *mu_guard_keys_second(const struct mu_guard *guard, uint32_t voter_id);
+const struct mu_digest *mu_guard_keys_alternate(const struct mu_guard *guard, uint32_t voter_id);
 
 /* voter.c */
 struct mu_guard_peer *mu_guard_voter_find(struct mu_guard *guard, uint32_t id);
@@ -278,9 +278,9 @@ bool mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *
 /* Answers 'entry' of the node 'asker_id', whose voters are 'set_id', in place. */
 void mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
                            struct mu_guard_entry *entry);
-void mu_guard_voter_forget(struct mu_guard *guard);
+void mu_guard_voter_clear_bindings(struct mu_guard *guard);
 /* Forgets the bindings of nodes that the policy does not name; another machine can get the id. */
-void mu_guard_voter_forget_strangers(struct mu_guard *guard);
+void mu_guard_voter_clear_unlisted(struct mu_guard *guard);
 /* Tells whether a holder might still depend on this voter. */
 bool mu_guard_voter_is_needed(const struct mu_guard *guard);
 
@@ -296,7 +296,7 @@ void mu_guard_holder_take_work(struct mu_guard *guard);
 /* Sends the next round if it is due. */
 void mu_guard_holder_consider(struct mu_guard *guard);
 /* Asks for a round now, and for frequent ones for a moment. */
-void mu_guard_holder_hurry(struct mu_guard *guard);
+void mu_guard_holder_renew_now(struct mu_guard *guard);
 int64_t mu_guard_holder_due_ms(const struct mu_guard *guard);
 /* Returns the newest stamp that a majority of the voters has granted, or 0. */
 int64_t mu_guard_holder_peers_ms(const struct mu_guard *guard);
@@ -314,7 +314,7 @@ int64_t mu_guard_arming_asked_ms(const struct mu_guard *guard);
 /* Tells whether the node is to be bound, as far as the policy goes. */
 bool mu_guard_arming_is_wanted(const struct mu_guard *guard);
 /* Returns when the witness or the disks of a two-node cluster last granted; else now. */
-int64_t mu_guard_arming_third_ms(const struct mu_guard *guard);
+int64_t mu_guard_arming_third_voter_ms(const struct mu_guard *guard);
 
 /* watchdog.c */
 void mu_guard_watchdog_boot(struct mu_guard *guard);
@@ -330,7 +330,7 @@ bool mu_guard_watchdog_fits(const struct mu_guard *guard, int64_t deadline_ms);
 int64_t mu_guard_watchdog_due_ms(const struct mu_guard *guard);
 
 /* disks.c */
-void mu_guard_disks_forget(struct mu_guard *guard, const struct mu_guard_terms *next);
+void mu_guard_disks_reset(struct mu_guard *guard, const struct mu_guard_terms *next);
 void mu_guard_disks_submit(struct mu_guard *guard);
 void mu_guard_disks_result(struct mu_guard *guard, const struct mu_guard_disk_result *result);
 /* Returns the newest submission of a heartbeat that enough disks have, or 0. */
@@ -340,7 +340,7 @@ bool mu_guard_disks_refuse_start(const struct mu_guard *guard);
 /* revoker.c */
 void mu_guard_revoker_order(struct mu_guard *guard, const struct mu_guard_revocation *requests,
                             uint32_t count);
-void mu_guard_revoker_forget(struct mu_guard *guard);
+void mu_guard_revoker_clear_votes(struct mu_guard *guard);
 /* Adds the entries of a new round, and asks this node's own voter. */
 void mu_guard_revoker_ask(struct mu_guard *guard, struct mu_guard_packet *renew);
 void mu_guard_revoker_reply(struct mu_guard *guard, uint32_t voter,

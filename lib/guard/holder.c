@@ -184,9 +184,9 @@ link_update(struct mu_guard *guard, struct mu_guard_link *link, const struct mu_
     }
     if (reply->grant == MU_GUARD_CHALLENGED && reply->challenge != link->challenge) {
         link->challenge = reply->challenge;
-        mu_guard_holder_hurry(guard);
+        mu_guard_holder_renew_now(guard);
     } else if (reply->is_leaving && !link->is_leaving) {
-        mu_guard_holder_hurry(guard);
+        mu_guard_holder_renew_now(guard);
     }
     link->replied_ms = reply->stamp_ms;
     link->grant = reply->grant;
@@ -216,7 +216,7 @@ mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *repl
                       const struct mu_guard_address *from)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
-    const struct mu_digest *second = mu_guard_keys_second(guard, reply->voter_id);
+    const struct mu_digest *second = mu_guard_keys_alternate(guard, reply->voter_id);
     int voter = mu_guard_find_voter(terms, reply->voter_id);
 
     if (voter < 0 || reply->voter_id == terms->self_id || reply->holder_id != terms->self_id ||
@@ -241,7 +241,7 @@ mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *repl
 }
 
 void
-mu_guard_holder_hurry(struct mu_guard *guard)
+mu_guard_holder_renew_now(struct mu_guard *guard)
 {
     guard->holder.due_ms = guard->now_ms;
     guard->holder.hurry_ms = guard->now_ms + HURRY_MS;
@@ -271,7 +271,7 @@ renew_send(struct mu_guard *guard, struct mu_guard_packet *renew, struct mu_dige
     struct mu_span bytes = mu_guard_encode_packet(renew, key, &guard->scratch);
 
     for (uint32_t i = 0; i < voter->addresses_count; i++) {
-        mu_guard_add(guard, MU_GUARD_EFFECT_SEND)->send =
+        mu_guard_add_effect(guard, MU_GUARD_EFFECT_SEND)->send =
             (struct mu_guard_datagram){bytes, voter->addresses[i]};
     }
 }
@@ -281,7 +281,7 @@ round_send(struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     bool is_bound = mu_guard_is_bound(guard);
-    bool needs_leavers = mu_guard_must_watch(guard) && !mu_guard_holder_is_viable(guard, 0);
+    bool needs_leavers = mu_guard_needs_watchdog(guard) && !mu_guard_holder_is_viable(guard, 0);
     struct mu_guard_packet renew = {
         .type = MU_GUARD_RENEW,
         .holder_id = terms->self_id,
@@ -297,7 +297,7 @@ round_send(struct mu_guard *guard)
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         const struct mu_guard_voter *voter = &terms->voters[i];
         struct mu_guard_link *link = &guard->holder.links[i];
-        const struct mu_digest *second = mu_guard_keys_second(guard, voter->id);
+        const struct mu_digest *second = mu_guard_keys_alternate(guard, voter->id);
 
         if (voter->id == terms->self_id) {
             link->granted_ms = link->recorded_ms = link->replied_ms = guard->now_ms;
@@ -318,13 +318,13 @@ static void
 danger_consider(struct mu_guard *guard)
 {
     struct mu_guard_holder *holder = &guard->holder;
-    bool is_in_danger = mu_guard_must_watch(guard) &&
+    bool is_in_danger = mu_guard_needs_watchdog(guard) &&
                         guard->memory.deadline_ms - guard->now_ms < lease_ms(guard) - DANGER_MS;
     const char *text = is_in_danger ? danger_describe(guard) : NULL;
     uint64_t id = text ? mu_digest_of(text, strlen(text)).low | 1 : 0;
 
     if (id != holder->danger_id) {
-        mu_guard_add(guard, MU_GUARD_EFFECT_DANGER)->text = text;
+        mu_guard_add_effect(guard, MU_GUARD_EFFECT_DANGER)->text = text;
     }
     if (is_in_danger && !holder->is_in_danger) {
         mu_guard_trace(guard, MU_TRACE_WARNING,

@@ -57,7 +57,7 @@ mu_guard_keys_retire(struct mu_guard *guard)
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         const struct mu_guard_peer *peer = &guard->peers.items[i];
 
-        if (!peer->has_present_key && mu_guard_is_fresh(guard, peer->heard_ms)) {
+        if (!peer->has_present_key && mu_guard_is_fresh(guard, peer->last_received_ms)) {
             return;
         }
     }
@@ -68,7 +68,7 @@ mu_guard_keys_retire(struct mu_guard *guard)
 
 /* A node is the same voter under any key. A witness is not: it has a record for each. */
 const struct mu_digest *
-mu_guard_keys_second(const struct mu_guard *guard, uint32_t voter_id)
+mu_guard_keys_alternate(const struct mu_guard *guard, uint32_t voter_id)
 {
     return voter_id != MU_GUARD_WITNESS_ID && guard->keys.has_present &&
                    !mu_digest_is_equal(guard->keys.present, guard->arming.terms.key)

@@ -43,7 +43,7 @@ visit_key(struct mu_archive *archive, bool *is_set, struct mu_digest *key)
 }
 
 static void
-visit_own(struct mu_archive *archive, struct mu_guard *guard)
+visit_local_state(struct mu_archive *archive, struct mu_guard *guard)
 {
     struct mu_guard_policy *policy = &guard->policy;
     struct mu_guard_arming *arming = &guard->arming;
@@ -72,7 +72,7 @@ mu_guard_is_record_wanted(struct mu_span record, struct mu_arena *arena)
     if (record.size == 0 || !head_read(record, &reader, &is_bound)) {
         return false;
     }
-    visit_own(&(struct mu_archive){.reader = &reader, .arena = arena}, guard);
+    visit_local_state(&(struct mu_archive){.reader = &reader, .arena = arena}, guard);
     return !reader.has_failed && guard->policy.is_wanted;
 }
 
@@ -103,7 +103,7 @@ mu_guard_record_load(struct mu_guard *guard, struct mu_span record)
         return;
     }
     if (head_read(record, &reader, &is_bound)) {
-        visit_own(&archive, guard);
+        visit_local_state(&archive, guard);
         peers_load(guard, &archive);
         if (!reader.has_failed && (!is_bound || guard->arming.terms.voters_count > 0)) {
             guard->arming.phase = is_bound ? MU_GUARD_BOUND : MU_GUARD_FREE;
@@ -156,7 +156,7 @@ mu_guard_record_consider(struct mu_guard *guard)
     mu_writer_init(&writer, &guard->scratch);
     mu_writer_u32(&writer, MAGIC);
     mu_writer_bool(&writer, guard->arming.phase != MU_GUARD_FREE);
-    visit_own(&archive, guard);
+    visit_local_state(&archive, guard);
     mu_writer_u32(&writer, guard->peers.count);
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         mu_writer_u32(&writer, guard->peers.items[i].id);
@@ -164,5 +164,5 @@ mu_guard_record_consider(struct mu_guard *guard)
     }
     mu_guard_sign(&writer, CHECK_KEY);
     store->writing = store->version;
-    mu_guard_add(guard, MU_GUARD_EFFECT_STORE)->record = mu_writer_get(&writer);
+    mu_guard_add_effect(guard, MU_GUARD_EFFECT_STORE)->record = mu_writer_get(&writer);
 }

@@ -165,7 +165,7 @@ unarmed_explain(const struct mu_guard *guard, struct mu_arena *arena)
         return mu_text_make(arena, "muster-guard cannot store its record: %s", guard->store.fault);
     }
     if (!mu_guard_holder_is_viable(guard, 0) ||
-        !mu_guard_is_fresh(guard, mu_guard_arming_third_ms(guard)) ||
+        !mu_guard_is_fresh(guard, mu_guard_arming_third_voter_ms(guard)) ||
         (guard->arming.terms.disks_count > 0 &&
          !mu_guard_is_fresh(guard, mu_guard_disks_granted_ms(guard)))) {
         return with_missing(guard, "too few voters or disks grant its lease", arena);

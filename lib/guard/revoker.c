@@ -16,7 +16,7 @@
 static const int64_t VALID_MS = MU_GUARD_BLOCK_MS - 100;
 static const int64_t GIVE_UP_MS = 2000;
 /* For so long after a proof the voters are told of it. */
-static const int64_t TELL_MS = 500;
+static const int64_t ANNOUNCE_MS = 500;
 static const int64_t STILL_MS = 3 * (int64_t)MU_GUARD_PERIOD_MS;
 /* A read that is to confirm a proof is awaited for so long; then another instant is tried. */
 static const int64_t CONFIRM_MS = 5000;
@@ -33,16 +33,16 @@ op_find(struct mu_guard *guard, uint64_t op_id)
 }
 
 static bool
-is_telling(const struct mu_guard *guard, const struct mu_guard_op *op)
+is_announcing_proof(const struct mu_guard *guard, const struct mu_guard_op *op)
 {
-    return op->verdict == MU_GUARD_PROVEN && guard->now_ms - op->ended_ms < TELL_MS;
+    return op->verdict == MU_GUARD_PROVEN && guard->now_ms - op->ended_ms < ANNOUNCE_MS;
 }
 
 static void
 ops_prune(struct mu_guard *guard)
 {
     for (uint32_t i = guard->ops_count; i-- > 0;) {
-        if (!guard->ops[i].is_ordered && !is_telling(guard, &guard->ops[i]) &&
+        if (!guard->ops[i].is_ordered && !is_announcing_proof(guard, &guard->ops[i]) &&
             i != --guard->ops_count) {
             guard->ops[i] = guard->ops[guard->ops_count];
         }
@@ -68,14 +68,14 @@ mu_guard_revoker_order(struct mu_guard *guard, const struct mu_guard_revocation 
             memset(op, 0, sizeof(*op));
             op->request = requests[i];
             op->is_ordered = true;
-            op->begun_ms = op->hopeful_ms = guard->now_ms;
-            mu_guard_holder_hurry(guard);
+            op->start_ms = op->hopeful_ms = guard->now_ms;
+            mu_guard_holder_renew_now(guard);
         }
     }
 }
 
 void
-mu_guard_revoker_forget(struct mu_guard *guard)
+mu_guard_revoker_clear_votes(struct mu_guard *guard)
 {
     for (uint32_t i = 0; i < guard->ops_count; i++) {
         memset(guard->ops[i].votes, 0, sizeof(guard->ops[i].votes));
@@ -87,12 +87,12 @@ mu_guard_revoker_forget(struct mu_guard *guard)
 static bool
 is_due(const struct mu_guard *guard, const struct mu_guard_op *op)
 {
-    return guard->now_ms - op->begun_ms >= op->request.delay_ms;
+    return guard->now_ms - op->start_ms >= op->request.delay_ms;
 }
 
 /* In the end the block has no condition, or a target that comes and goes would evade it. */
 static enum mu_guard_ask
-ask_choose(struct mu_guard *guard, const struct mu_guard_op *op)
+request_choose(struct mu_guard *guard, const struct mu_guard_op *op)
 {
     const struct mu_guard_peer *target = mu_guard_voter_find(guard, op->request.target_id);
     int64_t wait_ms = target && target->binding.id != 0
@@ -102,7 +102,7 @@ ask_choose(struct mu_guard *guard, const struct mu_guard_op *op)
     if (!is_due(guard, op)) {
         return MU_GUARD_ASK_IF_EXPIRED;
     }
-    return guard->now_ms - op->begun_ms - MU_GUARD_REJOIN_MS >=
+    return guard->now_ms - op->start_ms - MU_GUARD_REJOIN_MS >=
                    mu_instant_after((struct mu_instant){op->request.delay_ms}, wait_ms).ms
                ? MU_GUARD_ASK_BLOCK
                : MU_GUARD_ASK_IF_STEADY;
@@ -117,7 +117,7 @@ vote_take(struct mu_guard *guard, uint32_t voter, const struct mu_guard_entry *e
 
         if (op->request.target_id == entry->target_id && entry->answer != MU_GUARD_NO_ANSWER &&
             entry->target_id != guard->arming.terms.voters[voter].id &&
-            stamp_ms >= op->begun_ms && stamp_ms >= op->votes[voter].stamp_ms) {
+            stamp_ms >= op->start_ms && stamp_ms >= op->votes[voter].stamp_ms) {
             op->votes[voter] = (struct mu_guard_vote){entry->answer, entry->binding_id, stamp_ms};
         }
     }
@@ -132,12 +132,12 @@ mu_guard_revoker_ask(struct mu_guard *guard, struct mu_guard_packet *renew)
         const struct mu_guard_op *op = &guard->ops[i];
         struct mu_guard_entry entry = {.target_id = op->request.target_id};
 
-        if (is_telling(guard, op)) {
+        if (is_announcing_proof(guard, op)) {
             entry.ask = MU_GUARD_ASK_PROVEN;
         } else if (op->verdict != MU_GUARD_WAITING) {
             continue;
         } else if (op->may_block) {
-            entry.ask = ask_choose(guard, op);
+            entry.ask = request_choose(guard, op);
         }
         renew->entries[renew->entries_count++] = entry;
         guard->holder.hurry_ms = guard->now_ms + MU_GUARD_PERIOD_MS;
@@ -318,13 +318,13 @@ is_proven(struct mu_guard *guard, struct mu_guard_op *op, uint32_t target)
         !disks_show(guard, (struct evidence){target, op->binding_id, 0, op->expired_ms})) {
         op->binding_id = votes_count(guard, op, MU_GUARD_EXPIRED, VALID_MS);
         op->expired_ms = 0;
-        if (op->binding_id == 0 || now_ms - op->begun_ms < op->request.least_ms ||
+        if (op->binding_id == 0 || now_ms - op->start_ms < op->request.least_ms ||
             !disks_show(guard, (struct evidence){target, op->binding_id,
                                                  now_ms - MU_GUARD_FRESH_MS, now_ms})) {
             return false;
         }
         op->expired_ms = now_ms;
-        mu_guard_holder_hurry(guard);
+        mu_guard_holder_renew_now(guard);
     }
     return disks_show(
         guard, (struct evidence){target, op->binding_id, op->expired_ms + 1, op->expired_ms});
@@ -337,7 +337,7 @@ op_consider(struct mu_guard *guard, struct mu_guard_op *op)
     const char *reason = obstacle_find(guard, op, target);
 
     if (!reason && !op->may_block) {
-        mu_guard_holder_hurry(guard);
+        mu_guard_holder_renew_now(guard);
     }
     op->may_block = !reason;
     if (reason && guard->now_ms - op->hopeful_ms >= GIVE_UP_MS) {
@@ -349,7 +349,7 @@ op_consider(struct mu_guard *guard, struct mu_guard_op *op)
             op->verdict = MU_GUARD_PROVEN;
             op->ended_ms = guard->now_ms;
             reason = "its lease has expired";
-            mu_guard_holder_hurry(guard);
+            mu_guard_holder_renew_now(guard);
         }
     }
     (void)mu_text_format(op->reason, sizeof(op->reason), "%s", reason);

@@ -77,7 +77,7 @@ mu_sbd_locate(uint32_t index, enum mu_sbd_part part)
 
 /* A guard can miss a pill by one period and then hang until its lease expires. */
 static int64_t
-msgwait_least_ms(int64_t outage_ms, enum mu_guard_timing timing)
+msgwait_min_ms(int64_t outage_ms, enum mu_guard_timing timing)
 {
     return MU_GUARD_PERIOD_MS + mu_guard_wait_ms(mu_guard_firing_ms(outage_ms, timing));
 }
@@ -86,7 +86,7 @@ struct mu_sbd_header
 mu_sbd_make_header(uint32_t sector_size, int64_t outage_ms)
 {
     uint32_t watchdog_s = (uint32_t)((outage_ms + 999) / 1000);
-    int64_t least_ms = msgwait_least_ms(watchdog_s * INT64_C(1000), MU_GUARD_TIMING_UNTESTED);
+    int64_t least_ms = msgwait_min_ms(watchdog_s * INT64_C(1000), MU_GUARD_TIMING_UNTESTED);
 
     /* The other timeouts are sbd's defaults. */
     return (struct mu_sbd_header){.slots_count = MU_SBD_SLOTS_MAX,
@@ -101,7 +101,7 @@ bool
 mu_sbd_check_msgwait(const struct mu_sbd_header *header, int64_t outage_ms,
                      enum mu_guard_timing timing, struct mu_errbuf *err)
 {
-    int64_t least_ms = msgwait_least_ms(outage_ms, timing);
+    int64_t least_ms = msgwait_min_ms(outage_ms, timing);
 
     if (header->msgwait_s * INT64_C(1000) >= least_ms) {
         return true;

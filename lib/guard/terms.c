@@ -70,7 +70,7 @@ mu_guard_find_voter(const struct mu_guard_terms *terms, uint32_t id)
 
 /* Returns the weight of the marked voters, less that of the others. */
 static int64_t
-lead_of(const struct mu_guard_terms *terms, const bool *marks)
+vote_margin(const struct mu_guard_terms *terms, const bool *marks)
 {
     int64_t lead = 0;
 
@@ -83,13 +83,13 @@ lead_of(const struct mu_guard_terms *terms, const bool *marks)
 bool
 mu_guard_is_majority(const struct mu_guard_terms *terms, const bool *marks)
 {
-    return lead_of(terms, marks) > 0;
+    return vote_margin(terms, marks) > 0;
 }
 
 bool
 mu_guard_is_blocking(const struct mu_guard_terms *terms, const bool *marks)
 {
-    return terms->voters_count > 0 && lead_of(terms, marks) >= 0;
+    return terms->voters_count > 0 && vote_margin(terms, marks) >= 0;
 }
 
 uint32_t

@@ -42,7 +42,7 @@ mu_guard_voter_add(struct mu_guard *guard, uint32_t id)
     } else {
         for (uint32_t i = 0; i < peers->count; i++) {
             if (peers->items[i].blocked_ms <= guard->now_ms &&
-                (!peer || peers->items[i].heard_ms < peer->heard_ms)) {
+                (!peer || peers->items[i].last_received_ms < peer->last_received_ms)) {
                 peer = &peers->items[i];
             }
         }
@@ -66,7 +66,7 @@ binding_record(struct mu_guard *guard, struct mu_guard_peer *peer,
 }
 
 void
-mu_guard_voter_forget(struct mu_guard *guard)
+mu_guard_voter_clear_bindings(struct mu_guard *guard)
 {
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         binding_record(guard, &guard->peers.items[i], (struct mu_guard_binding){0});
@@ -74,7 +74,7 @@ mu_guard_voter_forget(struct mu_guard *guard)
 }
 
 void
-mu_guard_voter_forget_strangers(struct mu_guard *guard)
+mu_guard_voter_clear_unlisted(struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->policy.terms;
 
@@ -88,7 +88,7 @@ mu_guard_voter_forget_strangers(struct mu_guard *guard)
 static bool
 is_silent(const struct mu_guard *guard, const struct mu_guard_peer *peer)
 {
-    return guard->now_ms - peer->heard_ms > SILENT_MS;
+    return guard->now_ms - peer->last_received_ms > SILENT_MS;
 }
 
 /* The lease of a silent node expires without a block. A block would only reset the node if it
@@ -182,11 +182,11 @@ mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew
     }
     if (renew->stamp_ms > peer->stamp_ms) {
         peer->stamp_ms = renew->stamp_ms;
-        if (peer->heard_ms != 0 && is_silent(guard, peer)) {
+        if (peer->last_received_ms != 0 && is_silent(guard, peer)) {
             peer->back_ms = guard->now_ms;
         }
-        peer->heard_ms = guard->now_ms;
-    } else if (renew->stamp_ms < peer->stamp_ms || guard->now_ms - peer->heard_ms > COPY_MS) {
+        peer->last_received_ms = guard->now_ms;
+    } else if (renew->stamp_ms < peer->stamp_ms || guard->now_ms - peer->last_received_ms > COPY_MS) {
         return false;
     }
     peer->lease_id = renew->lease_id != 0 ? renew->lease_id : peer->lease_id;
@@ -208,9 +208,9 @@ mu_guard_voter_is_needed(const struct mu_guard *guard)
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         const struct mu_guard_peer *peer = &guard->peers.items[i];
         /* A voter that has just started has not heard from every holder yet. */
-        int64_t heard_ms = peer->heard_ms != 0 ? peer->heard_ms : guard->started_ms;
+        int64_t last_received_ms = peer->last_received_ms != 0 ? peer->last_received_ms : guard->started_ms;
 
-        if (mu_guard_is_fresh(guard, heard_ms) && !peer->may_leave) {
+        if (mu_guard_is_fresh(guard, last_received_ms) && !peer->may_leave) {
             return true;
         }
     }

@@ -17,7 +17,7 @@ static const int64_t TEST_TIMEOUT_MS = 3000;
 static void
 device_open(struct mu_guard *guard, int64_t timeout_ms, bool is_running)
 {
-    struct mu_guard_effect *effect = mu_guard_add(guard, MU_GUARD_EFFECT_OPEN);
+    struct mu_guard_effect *effect = mu_guard_add_effect(guard, MU_GUARD_EFFECT_OPEN);
 
     effect->open.timeout_ms = timeout_ms;
     effect->open.is_running = is_running;
@@ -29,7 +29,7 @@ device_open(struct mu_guard *guard, int64_t timeout_ms, bool is_running)
 static void
 device_close(struct mu_guard *guard)
 {
-    (void)mu_guard_add(guard, MU_GUARD_EFFECT_CLOSE);
+    (void)mu_guard_add_effect(guard, MU_GUARD_EFFECT_CLOSE);
     guard->device.is_running = false;
     if (guard->device.state != MU_GUARD_BROKEN) {
         guard->device.state = MU_GUARD_CLOSED;
@@ -39,7 +39,7 @@ device_close(struct mu_guard *guard)
 static void
 device_feed(struct mu_guard *guard)
 {
-    (void)mu_guard_add(guard, MU_GUARD_EFFECT_FEED);
+    (void)mu_guard_add_effect(guard, MU_GUARD_EFFECT_FEED);
     guard->device.is_feeding = true;
     guard->device.fed_ms = guard->now_ms;
     guard->device.fed_deadline_ms = guard->memory.deadline_ms;
@@ -50,7 +50,7 @@ void
 mu_guard_watchdog_boot(struct mu_guard *guard)
 {
     if (mu_guard_is_bound(guard)) {
-        device_open(guard, guard->arming.asked_ms, mu_guard_must_watch(guard));
+        device_open(guard, guard->arming.asked_ms, mu_guard_needs_watchdog(guard));
     } else {
         device_close(guard);
     }
@@ -78,13 +78,13 @@ mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog 
         mu_guard_trace(guard, MU_TRACE_ERROR, "cannot arm this node: %s", fault);
     }
     if (device->test == MU_GUARD_TEST_WANTED) {
-        mu_guard_add(guard, MU_GUARD_EFFECT_TEST)->text = mu_arena_strdup(&guard->scratch, fault);
+        mu_guard_add_effect(guard, MU_GUARD_EFFECT_TEST)->text = mu_arena_strdup(&guard->scratch, fault);
     }
     (void)mu_text_format(device->fault, sizeof(device->fault), "%s", fault);
     device->state = MU_GUARD_BROKEN;
     device->retry_ms = guard->now_ms + RETRY_MS;
     device->test = MU_GUARD_NO_TEST;
-    if (!mu_guard_must_watch(guard)) {
+    if (!mu_guard_needs_watchdog(guard)) {
         device_close(guard);
     }
 }
@@ -101,10 +101,10 @@ mu_guard_watchdog_fed(struct mu_guard *guard)
     device->is_running = true;
     if (device->test == MU_GUARD_TEST_WANTED) {
         device->test = MU_GUARD_TESTING;
-        mu_guard_add(guard, MU_GUARD_EFFECT_TEST)->text = NULL;
-    } else if (mu_guard_must_watch(guard) && late_ms > MU_GUARD_LATE_MS) {
+        mu_guard_add_effect(guard, MU_GUARD_EFFECT_TEST)->text = NULL;
+    } else if (mu_guard_needs_watchdog(guard) && late_ms > MU_GUARD_LATE_MS) {
         device->late_fed_ms = guard->now_ms;
-        mu_guard_holder_hurry(guard);
+        mu_guard_holder_renew_now(guard);
     }
 }
 
@@ -114,7 +114,7 @@ mu_guard_watchdog_check(struct mu_guard *guard)
     struct mu_guard_device *device = &guard->device;
     int64_t late_ms = device->late_fed_ms + device->timeout_ms - guard->memory.deadline_ms;
 
-    if (!mu_guard_must_watch(guard) || late_ms <= MU_GUARD_LATE_MS) {
+    if (!mu_guard_needs_watchdog(guard) || late_ms <= MU_GUARD_LATE_MS) {
         device->late_fed_ms = 0;
     } else if (device->late_fed_ms != 0 && guard->now_ms >= device->late_fed_ms + COVER_MS) {
         mu_guard_reset(guard, guard->policy.action,
@@ -139,7 +139,7 @@ mu_guard_watchdog_test(struct mu_guard *guard)
         refusal = "a watchdog test is in progress";
     }
     if (refusal) {
-        mu_guard_add(guard, MU_GUARD_EFFECT_TEST)->text = refusal;
+        mu_guard_add_effect(guard, MU_GUARD_EFFECT_TEST)->text = refusal;
         return;
     }
     guard->device.test = MU_GUARD_TEST_WANTED;
@@ -175,7 +175,7 @@ feed_due_ms(const struct mu_guard *guard)
 
 /* Returns the timeout with which the stopped device is to be open; 0: it is to be closed. */
 static int64_t
-wanted_ms(const struct mu_guard *guard)
+wanted_timeout_ms(const struct mu_guard *guard)
 {
     if (guard->arming.phase != MU_GUARD_FREE) {
         return guard->arming.asked_ms;
@@ -193,12 +193,12 @@ void
 mu_guard_watchdog_consider(struct mu_guard *guard)
 {
     struct mu_guard_device *device = &guard->device;
-    int64_t timeout_ms = wanted_ms(guard);
+    int64_t timeout_ms = wanted_timeout_ms(guard);
 
     if (device->state == MU_GUARD_OPENING || device->test == MU_GUARD_TESTING) {
         return;
     }
-    if (mu_guard_must_watch(guard)) {
+    if (mu_guard_needs_watchdog(guard)) {
         if (feed_due_ms(guard) <= guard->now_ms) {
             device_feed(guard);
         }
@@ -208,7 +208,7 @@ mu_guard_watchdog_consider(struct mu_guard *guard)
                                          : device->state == MU_GUARD_OPEN && timeout_ms == 0) {
         device_close(guard);
     } else if (device->is_running) {
-        (void)mu_guard_add(guard, MU_GUARD_EFFECT_STOP);
+        (void)mu_guard_add_effect(guard, MU_GUARD_EFFECT_STOP);
         device->is_running = false;
     }
     if (timeout_ms == 0 || (device->state == MU_GUARD_BROKEN && guard->now_ms < device->retry_ms)) {
@@ -224,7 +224,7 @@ mu_guard_watchdog_consider(struct mu_guard *guard)
 void
 mu_guard_watchdog_leave(struct mu_guard *guard)
 {
-    if (!mu_guard_must_watch(guard) && !guard->is_witness) {
+    if (!mu_guard_needs_watchdog(guard) && !guard->is_witness) {
         device_close(guard);
     }
 }
@@ -235,5 +235,5 @@ mu_guard_watchdog_due_ms(const struct mu_guard *guard)
     if (guard->device.late_fed_ms != 0) {
         return guard->device.late_fed_ms + COVER_MS;
     }
-    return mu_guard_must_watch(guard) ? feed_due_ms(guard) : INT64_MAX;
+    return mu_guard_needs_watchdog(guard) ? feed_due_ms(guard) : INT64_MAX;
 }

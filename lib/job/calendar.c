@@ -376,7 +376,7 @@ time_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
 
 /* Reads "Mon..Fri 2026-*-* 02:30:00", of which any part may be missing. */
 static int
-words_read(char **parts, int count, struct mu_calendar *calendar,
+systemd_format_read(char **parts, int count, struct mu_calendar *calendar,
            struct mu_errbuf *err)
 {
     char all[] = "*";
@@ -455,7 +455,7 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
         return -EBADMSG;
     }
     rc = count == CRON_FIELDS_COUNT ? cron_read(parts, ret_calendar, err)
-                                    : words_read(parts, count, ret_calendar, err);
+                                    : systemd_format_read(parts, count, ret_calendar, err);
     if (rc == 0 &&
         mu_calendar_next_s(ret_calendar, &utc, -1) == MU_CALENDAR_NEVER) {
         mu_errbuf_set(err,

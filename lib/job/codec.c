@@ -181,7 +181,7 @@ visit_end(struct mu_archive *archive, struct mu_job_end *end)
     mu_archive_u32(archive, &end->part);
     mu_archive_u32(archive, &end->node_id);
     mu_archive_u32(archive, &end->tries);
-    end->how = (enum mu_job_how)mu_archive_enum(archive, end->how, MU_JOB_LOST + 1);
+    end->how = (enum mu_job_end_cause)mu_archive_enum(archive, end->how, MU_JOB_LOST + 1);
     mu_archive_i32(archive, &end->rc);
     mu_archive_bool(archive, &end->is_final);
     mu_archive_i64(archive, &end->granted_ms);
@@ -217,7 +217,7 @@ visit_series(struct mu_archive *archive, struct mu_job_series *series)
 }
 
 static bool
-ranges_are_sound(const struct mu_job_ranges *ranges, uint32_t next)
+ranges_are_valid(const struct mu_job_ranges *ranges, uint32_t next)
 {
     uint32_t free_from = 1;
 
@@ -235,7 +235,7 @@ ranges_are_sound(const struct mu_job_ranges *ranges, uint32_t next)
 
 /* A retry subtracts the outcomes of ranges from the counts. */
 static bool
-outcomes_are_sound(const struct mu_job *job)
+outcomes_are_valid(const struct mu_job *job)
 {
     uint64_t sums[MU_JOB_OUTCOME_CANCELLED + 1] = {0};
 
@@ -249,24 +249,24 @@ outcomes_are_sound(const struct mu_job *job)
 
 /* Each part is in one place, as far as numbers tell. */
 static bool
-job_is_sound(const struct mu_job *job)
+job_is_valid(const struct mu_job *job)
 {
     const struct mu_job_counts *counts = &job->counts;
     uint64_t ended = (uint64_t)counts->failed + counts->lost + counts->cancelled;
 
     return job->parts >= 1 && job->parts <= MU_JOB_PARTS_MAX && job->next >= 1 &&
-           job->next <= job->parts + 1 && ranges_are_sound(&job->again, job->next) &&
-           ranges_are_sound(&job->failed, job->next) &&
+           job->next <= job->parts + 1 && ranges_are_valid(&job->again, job->next) &&
+           ranges_are_valid(&job->failed, job->next) &&
            mu_job_ranges_size(&job->failed) == ended &&
            (uint64_t)job->next - 1 == ended + counts->ok + job->running +
                                           mu_job_ranges_size(&job->again) &&
            job->needs_count <= MU_JOB_NEEDS_MAX && job->retry_delay_ms >= 0 &&
-           outcomes_are_sound(job) &&
+           outcomes_are_valid(job) &&
            (job->ended_ms == 0 || (job->running == 0 && mu_job_waiting(job) == 0));
 }
 
 static bool
-jobs_are_sound(const struct mu_jobs *jobs)
+jobs_are_valid(const struct mu_jobs *jobs)
 {
     uint64_t running = 0;
 
@@ -274,7 +274,7 @@ jobs_are_sound(const struct mu_jobs *jobs)
         const struct mu_job *job = &jobs->jobs[i];
 
         if (job->id >= jobs->next_job || (i > 0 && jobs->jobs[i - 1].id >= job->id) ||
-            !job_is_sound(job)) {
+            !job_is_valid(job)) {
             return false;
         }
         running += job->running;
@@ -307,7 +307,7 @@ mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
                     visit_end);
     MU_ARCHIVE_ROWS(archive, jobs->series, jobs->series_count, jobs->series_capacity,
                     visit_series);
-    if (archive->reader && (archive->reader->has_failed || !jobs_are_sound(jobs))) {
+    if (archive->reader && (archive->reader->has_failed || !jobs_are_valid(jobs))) {
         archive->reader->has_failed = true;
         mu_job_table_init(jobs);
     }
@@ -334,7 +334,7 @@ mu_job_table_visit_refused(struct mu_archive *archive, struct mu_jobs *jobs)
 }
 
 static bool
-is_known(struct mu_digest digest)
+is_digest_set(struct mu_digest digest)
 {
     return digest.high != 0 || digest.low != 0;
 }
@@ -378,7 +378,7 @@ mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch)
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         struct mu_job *job = &jobs->jobs[i];
 
-        if (!is_known(job->digest)) {
+        if (!is_digest_set(job->digest)) {
             visit_job(&archive, job);
             visit_refused(&archive, job);
             job->digest = written_take(&writer);
@@ -388,7 +388,7 @@ mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch)
     for (uint32_t i = 0; i < jobs->ends_count; i++) {
         struct mu_job_end *end = &jobs->ends[i];
 
-        if (!is_known(end->digest)) {
+        if (!is_digest_set(end->digest)) {
             visit_end(&archive, end);
             end->digest = written_take(&writer);
         }
@@ -425,14 +425,14 @@ visit_span(struct mu_archive *archive, struct mu_job_span *span)
 
 /* A word with options is written as if it were one of four more words. */
 static void
-visit_word(struct mu_archive *archive, struct mu_job_entry *entry)
+visit_control(struct mu_archive *archive, struct mu_job_entry *entry)
 {
     enum { WORDS = MU_JOB_RETRY + 1 };
     unsigned value = entry->word + (entry->has_options ? WORDS : 0U);
     uint32_t ignored;
 
     value = mu_archive_enum(archive, value, 2 * WORDS);
-    entry->word = (enum mu_job_word)(value % WORDS);
+    entry->word = (enum mu_job_control)(value % WORDS);
     entry->has_options = value >= WORDS;
     if (entry->has_options) {
         mu_archive_bool(archive, &entry->is_limited);
@@ -473,18 +473,18 @@ mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
     }
     mu_archive_u64(archive, &entry->id);
     mu_archive_u32(archive, &entry->part);
-    visit_word(archive, entry);
+    visit_control(archive, entry);
     visit_text(archive, &entry->user);
     mu_archive_u64(archive, &entry->number);
     mu_archive_u32(archive, &entry->node_id);
     mu_archive_u64(archive, &entry->life);
     entry->stop = (enum mu_job_stop)mu_archive_enum(archive, entry->stop,
                                                     MU_JOB_STOP_ROOM + 1);
-    entry->how = (enum mu_job_how)mu_archive_enum(archive, entry->how,
+    entry->how = (enum mu_job_end_cause)mu_archive_enum(archive, entry->how,
                                                   MU_JOB_LOST + 1);
     mu_archive_i32(archive, &entry->rc);
     visit_text(archive, &entry->text);
-    if (entry->type == MU_JOB_ENTRY_FORGET) {
+    if (entry->type == MU_JOB_ENTRY_REMOVE_SERIES) {
         mu_archive_i64(archive, &entry->due_ms);
     }
 }

@@ -135,7 +135,7 @@ mu_job_downgrade_entry(struct mu_job_entry *entry)
     }
     options_clear(job);
     if (entry->type == MU_JOB_ENTRY_UPDATE) {
-        entry->type = MU_JOB_ENTRY_WORD; /* About job 0, so it is refused. */
+        entry->type = MU_JOB_ENTRY_CONTROL; /* About job 0, so it is refused. */
     }
     entry->id = entry->spans_count > 0 ? 0 : entry->id;
     entry->has_options = false;

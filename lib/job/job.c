@@ -23,7 +23,7 @@ mu_job_table_init(struct mu_jobs *jobs)
 }
 
 uint64_t
-mu_job_life(const char *boot_id)
+mu_job_hash_boot_id(const char *boot_id)
 {
     return mu_digest_of(boot_id, strlen(boot_id)).low;
 }
@@ -174,7 +174,7 @@ mu_job_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome)
 
 /* Records the outcome of 'parts', which have been taken from where they were. */
 static void
-parts_fail(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ranges parts,
+tasks_fail(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ranges parts,
            enum mu_job_outcome outcome)
 {
     for (uint32_t i = 0; i < parts.count; i++) {
@@ -188,7 +188,7 @@ parts_fail(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ran
 
 /* Moves the parts up to 'last' that were never started to those that wait again. */
 static void
-fresh_move(const struct mu_job_work *work, struct mu_job *job, uint32_t last)
+unstarted_tasks_requeue(const struct mu_job_work *work, struct mu_job *job, uint32_t last)
 {
     if (last >= job->next) {
         mu_job_ranges_put(&job->again, work->arena,
@@ -210,25 +210,25 @@ mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job, const boo
     while (is_selected && last >= job->next && !is_selected[last]) {
         last--;
     }
-    fresh_move(work, job, last);
+    unstarted_tasks_requeue(work, job, last);
     ending = job->again;
     if (is_selected) {
         ending = mu_job_ranges_select(&job->again, work->temporary, is_selected, true);
         staying = mu_job_ranges_select(&job->again, work->temporary, is_selected, false);
     }
-    parts_fail(work, job, ending, outcome);
+    tasks_fail(work, job, ending, outcome);
     job->again.count = 0;
     mu_job_ranges_merge(&job->again, work->arena, &staying);
 }
 
 /* Cancels the parts that were never started. */
 static void
-fresh_cancel(const struct mu_job_work *work, struct mu_job *job)
+unstarted_tasks_cancel(const struct mu_job_work *work, struct mu_job *job)
 {
     struct mu_job_ranges fresh = {0};
     uint32_t kept = 0;
 
-    fresh_move(work, job, job->parts);
+    unstarted_tasks_requeue(work, job, job->parts);
     for (uint32_t i = 0; i < job->again.count; i++) {
         if (job->again.items[i].is_fresh) {
             mu_job_ranges_put(&fresh, work->temporary, job->again.items[i]);
@@ -238,12 +238,12 @@ fresh_cancel(const struct mu_job_work *work, struct mu_job *job)
     }
     job->again.count = kept;
     job->has_expired |= job->has_options && fresh.count > 0;
-    parts_fail(work, job, fresh, MU_JOB_OUTCOME_CANCELLED);
+    tasks_fail(work, job, fresh, MU_JOB_OUTCOME_CANCELLED);
 }
 
 /* Takes a part out of where it waits; a count of 0: it does not. */
 static struct mu_job_range
-part_take(const struct mu_job_work *work, struct mu_job *job, uint32_t part)
+task_take(const struct mu_job_work *work, struct mu_job *job, uint32_t part)
 {
     if (part == job->next && part <= job->parts) {
         job->next++;
@@ -265,7 +265,7 @@ grant_apply(const struct mu_job_work *work, uint64_t epoch)
         (job->at_once > 0 && job->running >= job->at_once)) {
         return mu_job_done(); /* Something came between; the coordinator looks again. */
     }
-    part = part_take(work, job, entry->part);
+    part = task_take(work, job, entry->part);
     if (part.count == 0) {
         return mu_job_done();
     }
@@ -305,7 +305,7 @@ end_add(const struct mu_job_work *work, const struct mu_job_end *end)
 /* What becomes of a part whose run has ended 'how'. Counted apart: it failed, its
  * node died, or it made room, which is nobody's fault. No outcome: it waits again. */
 static enum mu_job_outcome
-fate_of(const struct mu_job *job, struct mu_job_run *run, enum mu_job_how how,
+task_outcome(const struct mu_job *job, struct mu_job_run *run, enum mu_job_end_cause how,
         int32_t rc)
 {
     if (how == MU_JOB_EXITED && rc == 0) {
@@ -360,7 +360,7 @@ pause_end_ms(const struct mu_job *job, const struct mu_job_end *end)
 }
 
 static void
-run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_how how)
+run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_end_cause how)
 {
     struct mu_jobs *jobs = work->jobs;
     const struct mu_job_entry *entry = work->entry;
@@ -377,7 +377,7 @@ run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_how how)
                              .ended_ms = entry->wall_ms,
                              .text = mu_arena_strdup(
                                  work->arena, how == MU_JOB_LOST ? "" : entry->text)};
-    enum mu_job_outcome fate = fate_of(job, &run, how, end.rc);
+    enum mu_job_outcome fate = task_outcome(job, &run, how, end.rc);
     struct mu_job_range part = {
         .first = run.part, .count = 1, .tries = run.tries, .losses = run.losses};
 
@@ -395,7 +395,7 @@ run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_how how)
     } else if (fate == MU_JOB_OUTCOME_OK) {
         job->counts.ok++;
     } else {
-        parts_fail(work, job, (struct mu_job_ranges){.items = &part, .count = 1}, fate);
+        tasks_fail(work, job, (struct mu_job_ranges){.items = &part, .count = 1}, fate);
     }
     end.is_final = fate != MU_JOB_OUTCOME_NONE;
     end_add(work, &end);
@@ -446,7 +446,7 @@ expire_apply(const struct mu_job_work *work)
 
     if (job && job->ended_ms == 0 && job->begin_by_ms != 0 &&
         job->begin_by_ms <= work->entry->wall_ms) {
-        fresh_cancel(work, job);
+        unstarted_tasks_cancel(work, job);
         mu_job_settle(work, job);
     }
     return mu_job_done();
@@ -486,7 +486,7 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
     switch (work->entry->type) {
     case MU_JOB_ENTRY_SUBMIT:
         return mu_job_submit_apply(work);
-    case MU_JOB_ENTRY_WORD:
+    case MU_JOB_ENTRY_CONTROL:
         return mu_job_control_apply(work);
     case MU_JOB_ENTRY_GRANT:
         return grant_apply(work, epoch);
@@ -504,8 +504,8 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
         return mu_job_update_apply(work, epoch);
     case MU_JOB_ENTRY_PROCEDURE:
         return mu_job_procedure_apply(work);
-    case MU_JOB_ENTRY_FORGET:
-        mu_job_series_forget(work->jobs, work->entry);
+    case MU_JOB_ENTRY_REMOVE_SERIES:
+        mu_job_series_remove(work->jobs, work->entry);
         break;
     case MU_JOB_ENTRY_TYPES_COUNT:
         break;

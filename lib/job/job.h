@@ -177,13 +177,13 @@ struct mu_job_run {
     uint32_t tries;       /* This one included. */
     uint32_t losses;
     uint32_t node_id;
-    uint64_t life;        /* Of that node: mu_job_life() of its boot identity. */
+    uint64_t life;        /* Of that node: mu_job_hash_boot_id() of its boot identity. */
     int64_t granted_ms;   /* Wall clock. */
     enum mu_job_stop stop;
 };
 
 /* How a run ended, as its node says; LOST is said by the others. */
-enum mu_job_how {
+enum mu_job_end_cause {
     MU_JOB_EXITED,   /* 'rc' is its exit code. */
     MU_JOB_SIGNALLED, /* 'rc' is the signal. */
     MU_JOB_LATE,     /* Ended at its limit. */
@@ -200,7 +200,7 @@ struct mu_job_end {
     uint32_t part;
     uint32_t node_id;
     uint32_t tries;
-    enum mu_job_how how;
+    enum mu_job_end_cause how;
     int32_t rc;
     bool is_final;        /* The outcome of its part; else it is begun again. */
     int64_t granted_ms;
@@ -275,7 +275,7 @@ struct mu_jobs {
 };
 
 /* What a user may want of a job. */
-enum mu_job_word {
+enum mu_job_control {
     MU_JOB_CANCEL,
     MU_JOB_HOLD,
     MU_JOB_RELEASE,
@@ -284,14 +284,14 @@ enum mu_job_word {
 
 enum mu_job_entry_type {
     MU_JOB_ENTRY_SUBMIT, /* 'job': all but what the table counts itself. */
-    MU_JOB_ENTRY_WORD,   /* 'word' about 'id'; 'user' must own it, or be root. */
+    MU_JOB_ENTRY_CONTROL,   /* 'word' about 'id'; 'user' must own it, or be root. */
     MU_JOB_ENTRY_GRANT,  /* The coordinator: part 'part' of 'id' runs on 'node_id'. */
     MU_JOB_ENTRY_STOP,   /* The coordinator: run 'number' ends because of 'stop'. */
     MU_JOB_ENTRY_END,    /* The node: run 'number' ended 'how', with 'rc'. */
     MU_JOB_ENTRY_LOST,   /* The coordinator: life 'life' of 'node_id' is over. */
     MU_JOB_ENTRY_EXPIRE, /* The coordinator: 'id' was not begun in time. */
     MU_JOB_ENTRY_GIVE_UP, /* The coordinator: no node is left that could run 'id'. */
-    MU_JOB_ENTRY_FORGET, /* The coordinator: there is no schedule 'text' any more, whose
+    MU_JOB_ENTRY_REMOVE_SERIES, /* The coordinator: there is no schedule 'text' any more, whose
                             newest due time was 'due_ms'. */
     MU_JOB_ENTRY_UPDATE, /* Option. 'action' on the cluster update. */
     MU_JOB_ENTRY_PROCEDURE, /* 'update' is an encoded struct mu_procedure_request. */
@@ -314,13 +314,13 @@ struct mu_job_entry {
     struct mu_job job;
     uint64_t id;
     uint32_t part;
-    enum mu_job_word word;
+    enum mu_job_control word;
     const char *user;
     uint64_t number;
     uint32_t node_id;
     uint64_t life;
     enum mu_job_stop stop;
-    enum mu_job_how how;
+    enum mu_job_end_cause how;
     int32_t rc;
     const char *text;
     int64_t due_ms;
@@ -394,10 +394,10 @@ const char *mu_job_outcome_name(enum mu_job_outcome outcome);
 const char *mu_job_after_name(enum mu_job_after kind);
 
 /* The exit status that stands for the end of a run, as in muster-job(8). */
-int32_t mu_job_end_status(enum mu_job_how how, int32_t rc);
+int32_t mu_job_end_status(enum mu_job_end_cause how, int32_t rc);
 
 /* A boot identity as a number. */
-uint64_t mu_job_life(const char *boot_id);
+uint64_t mu_job_hash_boot_id(const char *boot_id);
 
 /* Counts anew what follows from the rows; 'arena' is that of the table. */
 void mu_job_table_count(struct mu_jobs *jobs, struct mu_arena *arena);

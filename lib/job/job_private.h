@@ -40,7 +40,7 @@ void mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job,
 /* Finishes 'job' if nothing of it waits or runs any more. Rows can move afterwards. */
 void mu_job_settle(const struct mu_job_work *work, struct mu_job *job);
 
-/* Apply MU_JOB_ENTRY_SUBMIT (submit.c) and MU_JOB_ENTRY_WORD (control.c). */
+/* Apply MU_JOB_ENTRY_SUBMIT (submit.c) and MU_JOB_ENTRY_CONTROL (control.c). */
 struct mu_job_answer mu_job_submit_apply(const struct mu_job_work *work);
 struct mu_job_answer mu_job_control_apply(const struct mu_job_work *work);
 
@@ -60,7 +60,7 @@ void mu_job_series_repeat(const struct mu_job_work *work);
 /* Records the result of 'job', which has just finished, in its series if it has one. */
 void mu_job_series_finish(struct mu_jobs *jobs, const struct mu_job *job);
 
-/* Applies MU_JOB_ENTRY_FORGET. */
-void mu_job_series_forget(struct mu_jobs *jobs, const struct mu_job_entry *entry);
+/* Applies MU_JOB_ENTRY_REMOVE_SERIES. */
+void mu_job_series_remove(struct mu_jobs *jobs, const struct mu_job_entry *entry);
 
 #endif /* MU_JOB_JOB_PRIVATE_H */

@@ -15,7 +15,7 @@ mu_pick_add(struct mu_pick *pick, enum mu_job_entry_type type)
     }
     entry = mu_vec_add(pick->arena, &pick->entries);
     entry->type = type;
-    entry->wall_ms = pick->scene->wall_ms;
+    entry->wall_ms = pick->context->wall_ms;
     return entry;
 }
 
@@ -26,14 +26,14 @@ is_full(const struct mu_pick *pick)
 }
 
 static bool
-is_over(const struct mu_pick_turn *turn)
+is_turn_finished(const struct mu_pick_turn *turn)
 {
     return turn->verdict != MU_PICK_OPEN || turn->granted == turn->ready;
 }
 
 /* Whether 'b' can only fit on a node where 'a' fits too. */
 static bool
-is_covered(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
+needs_at_least(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
 {
     const struct mu_job *one = a->job;
     const struct mu_job *other = b->job;
@@ -58,7 +58,7 @@ static bool
 is_refused_already(const struct mu_pick *pick, const struct mu_pick_turn *turn)
 {
     for (size_t i = pick->refusals.count; i > 0; i--) {
-        if (is_covered(pick->refusals.items[i - 1], turn)) {
+        if (needs_at_least(pick->refusals.items[i - 1], turn)) {
             return true;
         }
     }
@@ -79,7 +79,7 @@ refusal_add(struct mu_pick *pick, const struct mu_pick_turn *turn)
 static enum mu_pick_verdict
 limits_check(const struct mu_pick *pick, const struct mu_pick_user *user)
 {
-    uint32_t limit = pick->scene->user_limit;
+    uint32_t limit = pick->context->user_limit;
     uint32_t tasks = user ? user->tasks : 0;
 
     if (user && limit > 0 && tasks + user->reserved >= limit) {
@@ -96,14 +96,14 @@ task_grant(struct mu_pick *pick, struct mu_pick_turn *turn, struct mu_pick_host 
     struct mu_pick_user *user = turn->flow->user;
 
     entry->id = turn->job->id;
-    entry->part = mu_job_ready_task(turn->job, pick->scene->wall_ms, turn->granted++);
+    entry->part = mu_job_ready_task(turn->job, pick->context->wall_ms, turn->granted++);
     entry->node_id = host->node->id;
     entry->life = host->node->life;
-    mu_pick_book(pick, host, turn->job);
-    turn->since_ms = pick->scene->wall_ms;
+    mu_pick_allocate(pick, host, turn->job);
+    turn->since_ms = pick->context->wall_ms;
     turn->is_aged = false;
     if (user) {
-        user->served = pick->scene->jobs->next_run + pick->entries.count;
+        user->served = pick->context->jobs->next_run + pick->entries.count;
         user->tasks++;
         user->weight += mu_pick_weight(turn->job);
     }
@@ -150,7 +150,7 @@ turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
 static struct mu_pick_flow *
 flow_advance(struct mu_pick_flow *flow)
 {
-    while (flow->head ? is_over(flow->head) : flow->lower != NULL) {
+    while (flow->head ? is_turn_finished(flow->head) : flow->lower != NULL) {
         if (flow->head) {
             flow->head = flow->head->next;
         } else {
@@ -206,12 +206,12 @@ aged_serve(struct mu_pick *pick)
 }
 
 struct mu_pick *
-mu_pick_run(const struct mu_job_scene *scene, struct mu_arena *arena, uint32_t max)
+mu_pick_run(const struct mu_job_context *context, struct mu_arena *arena, uint32_t max)
 {
     struct mu_pick *pick = mu_arena_new(arena, struct mu_pick, 1);
     size_t schedules = 0;
 
-    *pick = (struct mu_pick){.scene = scene, .arena = arena, .max = max};
+    *pick = (struct mu_pick){.context = context, .arena = arena, .max = max};
     mu_pick_hosts_make(pick);
     mu_pick_evict(pick);
     mu_pick_turns_make(pick);
@@ -225,10 +225,10 @@ mu_pick_run(const struct mu_job_scene *scene, struct mu_arena *arena, uint32_t m
 }
 
 uint32_t
-mu_job_pick(const struct mu_job_scene *scene, struct mu_arena *arena, uint32_t max,
+mu_job_pick(const struct mu_job_context *context, struct mu_arena *arena, uint32_t max,
             struct mu_job_entry **ret_entries)
 {
-    const struct mu_pick *pick = mu_pick_run(scene, arena, max);
+    const struct mu_pick *pick = mu_pick_run(context, arena, max);
 
     *ret_entries = pick->entries.items;
     return (uint32_t)pick->entries.count;

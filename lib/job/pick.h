@@ -17,7 +17,7 @@
 #include "load/load.h"
 
 /* A capacity of a node. */
-struct mu_job_room {
+struct mu_job_capacity {
     const char *name;
     int32_t capacity;
     int32_t left; /* What the resources leave of it; negative if they need more. */
@@ -30,7 +30,7 @@ struct mu_job_node {
     uint64_t life;
     const char *obstacle; /* Why no task starts there, or null. */
     bool is_leaving;      /* Its tasks must be stopped. */
-    struct mu_job_room *rooms;
+    struct mu_job_capacity *rooms;
     uint32_t rooms_count;
     bool is_cpu_automatic;    /* The configuration does not declare the capacity "cpu". */
     bool is_memory_automatic; /* Nor "memory", which has a room only if it was measured. */
@@ -52,7 +52,7 @@ struct mu_job_memo {
     struct mu_pick *pick;
 };
 
-struct mu_job_scene {
+struct mu_job_context {
     const struct mu_jobs *jobs;
     struct mu_job_node *nodes; /* Sorted by name. */
     uint32_t nodes_count;
@@ -67,11 +67,11 @@ struct mu_job_scene {
 };
 
 /* Returns the number of entries to store now, at most 'max', and the entries on 'arena'. */
-uint32_t mu_job_pick(const struct mu_job_scene *scene, struct mu_arena *arena, uint32_t max,
+uint32_t mu_job_pick(const struct mu_job_context *context, struct mu_arena *arena, uint32_t max,
                      struct mu_job_entry **ret_entries);
 
 /* Returns why 'job' waits, on 'arena'; null if none of its tasks does. */
-const char *mu_job_why(const struct mu_job_scene *scene, const struct mu_job *job,
+const char *mu_job_why(const struct mu_job_context *context, const struct mu_job *job,
                        struct mu_arena *arena);
 
 #endif /* MU_JOB_PICK_H */

@@ -16,7 +16,7 @@ struct eviction {
 /* Whether tasks must fit into the pool. Nobody has promised a measured one to anything, unless
  * resources declare that they need some of it. */
 static bool
-is_binding(const struct mu_pick_host *host, const struct mu_pick_pool *pool)
+is_capacity_enforced(const struct mu_pick_host *host, const struct mu_pick_pool *pool)
 {
     bool is_automatic = (pool == host->cpu && host->node->is_cpu_automatic) ||
                         (pool == host->memory && host->node->is_memory_automatic);
@@ -27,7 +27,7 @@ is_binding(const struct mu_pick_host *host, const struct mu_pick_pool *pool)
 /* Adds what a task of 'job' takes, times 'sign', to what is left. Returns whether one of those
  * pools is overcommitted. */
 static bool
-left_change(const struct eviction *eviction, const struct mu_job *job, int sign)
+free_capacity_adjust(const struct eviction *eviction, const struct mu_job *job, int sign)
 {
     const struct mu_pick_host *host = eviction->host;
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
@@ -35,7 +35,7 @@ left_change(const struct eviction *eviction, const struct mu_job *job, int sign)
     bool is_short = false;
 
     for (uint32_t i = 0; i < count; i++) {
-        if (demands[i].pool && is_binding(host, demands[i].pool)) {
+        if (demands[i].pool && is_capacity_enforced(host, demands[i].pool)) {
             int64_t *left = &eviction->left[demands[i].pool - host->pools];
 
             *left += sign * demands[i].amount;
@@ -47,7 +47,7 @@ left_change(const struct eviction *eviction, const struct mu_job *job, int sign)
 
 /* Whether the newer task of 'job' goes before that of 'other'. */
 static bool
-goes_before(const struct mu_job *job, const struct mu_job *other)
+is_evicted_before(const struct mu_job *job, const struct mu_job *other)
 {
     if (mu_pick_level(job) != mu_pick_level(other)) {
         return mu_pick_level(job) < mu_pick_level(other);
@@ -67,8 +67,8 @@ victim_find(const struct eviction *eviction)
         const struct mu_job *job = host->tasks.items[i].job;
 
         if (!eviction->is_going[i] && !job->is_once &&
-            (victim == host->tasks.count || goes_before(job, host->tasks.items[victim].job)) &&
-            (host->node->is_leaving || left_change(eviction, job, 0))) {
+            (victim == host->tasks.count || is_evicted_before(job, host->tasks.items[victim].job)) &&
+            (host->node->is_leaving || free_capacity_adjust(eviction, job, 0))) {
             victim = i;
         }
     }
@@ -77,7 +77,7 @@ victim_find(const struct eviction *eviction)
 
 /* A task that is being stopped counts as gone here, but its capacity is not free yet. */
 static void
-host_clear(struct mu_pick *pick, const struct mu_pick_host *host)
+host_evict_tasks(struct mu_pick *pick, const struct mu_pick_host *host)
 {
     const struct eviction eviction = {
         .host = host,
@@ -91,29 +91,29 @@ host_clear(struct mu_pick *pick, const struct mu_pick_host *host)
     }
     for (size_t i = 0; i < host->tasks.count; i++) {
         eviction.is_going[i] = host->tasks.items[i].run->stop != MU_JOB_STOP_NONE;
-        (void)left_change(&eviction, host->tasks.items[i].job, eviction.is_going[i] ? 0 : -1);
+        (void)free_capacity_adjust(&eviction, host->tasks.items[i].job, eviction.is_going[i] ? 0 : -1);
     }
     while ((victim = victim_find(&eviction)) < host->tasks.count &&
            (entry = mu_pick_add(pick, MU_JOB_ENTRY_STOP)) != NULL) {
         entry->number = host->tasks.items[victim].run->number;
         entry->stop = MU_JOB_STOP_ROOM;
         eviction.is_going[victim] = true;
-        (void)left_change(&eviction, host->tasks.items[victim].job, 1);
+        (void)free_capacity_adjust(&eviction, host->tasks.items[victim].job, 1);
     }
 }
 
 void
 mu_pick_evict(struct mu_pick *pick)
 {
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
         bool must_clear = host->node->is_leaving;
 
         for (uint32_t k = 0; k < host->node->rooms_count; k++) {
-            must_clear |= host->pools[k].free < 0 && is_binding(host, &host->pools[k]);
+            must_clear |= host->pools[k].free < 0 && is_capacity_enforced(host, &host->pools[k]);
         }
         if (must_clear) {
-            host_clear(pick, host);
+            host_evict_tasks(pick, host);
         }
     }
 }

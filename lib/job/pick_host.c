@@ -15,7 +15,7 @@ enum {
 };
 
 static int64_t
-least(int64_t a, int64_t b)
+minimum(int64_t a, int64_t b)
 {
     return a < b ? a : b;
 }
@@ -87,25 +87,25 @@ mu_pick_demands(const struct mu_pick_host *host, const struct mu_job *job,
 }
 
 uint32_t
-mu_pick_queue(const struct mu_job_scene *scene, const struct mu_job *job)
+mu_pick_queue(const struct mu_job_context *context, const struct mu_job *job)
 {
     uint32_t i = 0;
 
-    while (i < scene->queues_count && strcmp(scene->queues[i].name, job->queue) != 0) {
+    while (i < context->queues_count && strcmp(context->queues[i].name, job->queue) != 0) {
         i++;
     }
     return i;
 }
 
 bool
-mu_pick_queue_has_room(const struct mu_pick *pick, const struct mu_pick_host *host, uint32_t queue)
+mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host, uint32_t queue)
 {
     const struct mu_job_queue *limits;
 
-    if (queue == pick->scene->queues_count) {
+    if (queue == pick->context->queues_count) {
         return true;
     }
-    limits = &pick->scene->queues[queue];
+    limits = &pick->context->queues[queue];
     return (limits->at_once == 0 || pick->queue_tasks[queue] < limits->at_once) &&
            (limits->per_node == 0 || host->queue_tasks[queue] < limits->per_node);
 }
@@ -177,16 +177,16 @@ mu_pick_is_suitable(const struct mu_pick_host *host, const struct mu_job *job)
 }
 
 static void
-queue_book(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job)
+queue_count_task(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job)
 {
-    uint32_t queue = mu_pick_queue(pick->scene, job);
+    uint32_t queue = mu_pick_queue(pick->context, job);
 
     pick->queue_tasks[queue]++;
     host->queue_tasks[queue]++;
 }
 
 void
-mu_pick_book(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job)
+mu_pick_allocate(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
     uint32_t count = mu_pick_demands(host, job, demands);
@@ -198,13 +198,13 @@ mu_pick_book(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_jo
     }
     host->weight += mu_pick_weight(job);
     host->scheduled += mu_pick_shares_cpu(job) ? 1 : 0;
-    host->progress_ms = pick->scene->wall_ms;
+    host->progress_ms = pick->context->wall_ms;
     pick->runs_count++;
-    queue_book(pick, host, job);
+    queue_count_task(pick, host, job);
 }
 
 void
-mu_pick_book_reservation(struct mu_pick *pick, struct mu_pick_host *host,
+mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
                          const struct mu_pick_turn *turn)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
@@ -220,8 +220,8 @@ mu_pick_book_reservation(struct mu_pick *pick, struct mu_pick_host *host,
     }
     host->scheduled_reserved += mu_pick_shares_cpu(turn->job) ? 1 : 0;
     host->holder = host->holder ? host->holder : turn;
-    pick->is_queue_reserved[mu_pick_queue(pick->scene, turn->job)] = true;
-    queue_book(pick, host, turn->job);
+    pick->is_queue_reserved[mu_pick_queue(pick->context, turn->job)] = true;
+    queue_count_task(pick, host, turn->job);
 }
 
 /* Limits the memory to what the node reports as available. A task that has not yet allocated
@@ -248,14 +248,14 @@ memory_measure(struct mu_pick *pick, struct mu_pick_host *host)
         if (usage && usage->memory_mib > 0) {
             uint32_t *sum = mu_map_at(&counted, job->id);
 
-            amount = least(amount, usage->memory_mib - (int64_t)*sum);
+            amount = minimum(amount, usage->memory_mib - (int64_t)*sum);
             *sum += (uint32_t)amount;
             allocated += amount;
         }
     }
-    host->memory->free = least(host->memory->free,
+    host->memory->free = minimum(host->memory->free,
                                load->memory_available_mib - (declared - allocated));
-    host->memory->usable = least(host->memory->usable,
+    host->memory->usable = minimum(host->memory->usable,
                                  load->memory_available_mib +
                                      (load->memory_jobs_mib >= 0 ? load->memory_jobs_mib
                                                                  : declared));
@@ -288,9 +288,9 @@ host_init(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job_n
     host->node = node;
     host->permit = mu_arena_new(pick->arena, struct mu_pick_permit, 1);
     host->pools = mu_arena_new(pick->arena, struct mu_pick_pool, node->rooms_count + 1);
-    host->queue_tasks = mu_arena_new(pick->arena, uint32_t, pick->scene->queues_count + 1);
+    host->queue_tasks = mu_arena_new(pick->arena, uint32_t, pick->context->queues_count + 1);
     for (uint32_t i = 0; i < node->rooms_count; i++) {
-        const struct mu_job_room *room = &node->rooms[i];
+        const struct mu_job_capacity *room = &node->rooms[i];
 
         host->pools[i] =
             (struct mu_pick_pool){.room = room, .usable = room->left, .free = room->left};
@@ -305,17 +305,17 @@ host_init(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job_n
 void
 mu_pick_hosts_make(struct mu_pick *pick)
 {
-    const struct mu_job_scene *scene = pick->scene;
-    const struct mu_jobs *jobs = scene->jobs;
+    const struct mu_job_context *context = pick->context;
+    const struct mu_jobs *jobs = context->jobs;
     struct mu_map positions; /* By node ID, counted from 1. */
 
     mu_map_init(&positions, pick->arena);
-    pick->hosts = mu_arena_new(pick->arena, struct mu_pick_host, scene->nodes_count + 1);
-    pick->queue_tasks = mu_arena_new(pick->arena, uint32_t, scene->queues_count + 1);
-    pick->is_queue_reserved = mu_arena_new(pick->arena, bool, scene->queues_count + 1);
-    for (uint32_t i = 0; i < scene->nodes_count; i++) {
-        host_init(pick, &pick->hosts[i], &scene->nodes[i]);
-        *mu_map_at(&positions, scene->nodes[i].id) = i + 1;
+    pick->hosts = mu_arena_new(pick->arena, struct mu_pick_host, context->nodes_count + 1);
+    pick->queue_tasks = mu_arena_new(pick->arena, uint32_t, context->queues_count + 1);
+    pick->is_queue_reserved = mu_arena_new(pick->arena, bool, context->queues_count + 1);
+    for (uint32_t i = 0; i < context->nodes_count; i++) {
+        host_init(pick, &pick->hosts[i], &context->nodes[i]);
+        *mu_map_at(&positions, context->nodes[i].id) = i + 1;
     }
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         const struct mu_job_run *run = &jobs->runs[i];
@@ -326,12 +326,12 @@ mu_pick_hosts_make(struct mu_pick *pick)
             struct mu_pick_host *host = &pick->hosts[position - 1];
 
             *mu_vec_add(pick->arena, &host->tasks) = (struct mu_pick_task){run, job};
-            mu_pick_book(pick, host, job);
+            mu_pick_allocate(pick, host, job);
             host->progress_ms = run->granted_ms;
         }
     }
     pick->runs_count = jobs->runs_count;
-    for (uint32_t i = 0; i < scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < context->nodes_count; i++) {
         memory_measure(pick, &pick->hosts[i]);
         cpu_measure(&pick->hosts[i]);
     }

@@ -45,7 +45,7 @@ struct reading {
 };
 
 static int64_t
-later(int64_t a, int64_t b)
+maximum(int64_t a, int64_t b)
 {
     return a > b ? a : b;
 }
@@ -72,7 +72,7 @@ static void
 recent_end_note(const struct mu_pick *pick, struct activity *activity, uint32_t node_id)
 {
     activity->recent_ends++;
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         if (pick->hosts[i].node->id == node_id) {
             pick->hosts[i].recent_ends++;
             return;
@@ -83,14 +83,14 @@ recent_end_note(const struct mu_pick *pick, struct activity *activity, uint32_t 
 static void
 activities_read(struct reading *reading)
 {
-    const struct mu_jobs *jobs = reading->pick->scene->jobs;
+    const struct mu_jobs *jobs = reading->pick->context->jobs;
 
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         const struct mu_job_run *run = &jobs->runs[i];
         struct activity *activity = activity_note(reading, run->job, run->number, run->granted_ms);
 
         activity->running_since_ms = run->granted_ms;
-        activity->has_long_run |= reading->pick->scene->wall_ms - run->granted_ms >= LONG_MS;
+        activity->has_long_run |= reading->pick->context->wall_ms - run->granted_ms >= LONG_MS;
     }
     for (uint32_t i = jobs->ends_count > ENDS_READ ? jobs->ends_count - ENDS_READ : 0;
          i < jobs->ends_count; i++) {
@@ -102,7 +102,7 @@ activities_read(struct reading *reading)
         activity->short_ends +=
             end->how == MU_JOB_EXITED && end->rc == 0 && end->ended_ms == end->granted_ms;
         if (end->how == MU_JOB_EXITED &&
-            reading->pick->scene->wall_ms - end->ended_ms < RECENT_MS) {
+            reading->pick->context->wall_ms - end->ended_ms < RECENT_MS) {
             recent_end_note(reading->pick, activity, end->node_id);
         }
     }
@@ -170,9 +170,9 @@ flow_find(struct reading *reading, const struct mu_job *job)
 
 /* Whether nodes have refused the job, and no other can ever take it. */
 static bool
-is_hopeless(const struct mu_pick *pick, const struct mu_job *job)
+is_unschedulable(const struct mu_pick *pick, const struct mu_job *job)
 {
-    for (uint32_t i = 0; job->refused_count > 0 && i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; job->refused_count > 0 && i < pick->context->nodes_count; i++) {
         if (mu_pick_is_allowed(&pick->hosts[i], job) && mu_pick_may_fit(&pick->hosts[i], job)) {
             return false;
         }
@@ -196,24 +196,24 @@ job_end(struct mu_pick *pick, const struct mu_job *job, enum mu_job_entry_type t
 static uint32_t
 job_review(struct mu_pick *pick, const struct mu_job *job)
 {
-    const struct mu_job_scene *scene = pick->scene;
+    const struct mu_job_context *context = pick->context;
     uint32_t ready;
 
     if (job->ended_ms != 0) {
         return 0;
     }
-    if (job->begin_by_ms != 0 && job->begin_by_ms <= scene->wall_ms && mu_job_has_unstarted(job)) {
-        if (job->begin_by_ms <= scene->wall_ms - scene->table_lag_ms) {
+    if (job->begin_by_ms != 0 && job->begin_by_ms <= context->wall_ms && mu_job_has_unstarted(job)) {
+        if (job->begin_by_ms <= context->wall_ms - context->table_lag_ms) {
             job_end(pick, job, MU_JOB_ENTRY_EXPIRE); /* Earlier, the table would ignore it. */
         }
         return 0;
     }
-    if (job->is_held || job->after_count > 0 || job->not_before_ms > scene->wall_ms ||
-        scene->obstacle || (job->at_once > 0 && job->running >= job->at_once)) {
+    if (job->is_held || job->after_count > 0 || job->not_before_ms > context->wall_ms ||
+        context->obstacle || (job->at_once > 0 && job->running >= job->at_once)) {
         return 0;
     }
-    ready = mu_job_ready_count(job, scene->wall_ms);
-    if (ready > 0 && is_hopeless(pick, job)) {
+    ready = mu_job_ready_count(job, context->wall_ms);
+    if (ready > 0 && is_unschedulable(pick, job)) {
         job_end(pick, job, MU_JOB_ENTRY_GIVE_UP);
         return 0;
     }
@@ -227,19 +227,19 @@ static void
 turn_add(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *job,
          const struct activity *activity, uint32_t ready)
 {
-    const struct mu_job_scene *scene = pick->scene;
+    const struct mu_job_context *context = pick->context;
     const struct mu_pick_user *user = flow->user;
     struct mu_pick_turn *turn = &pick->turns[pick->turns_count++];
-    int64_t ready_ms = later(job->submitted_ms, job->not_before_ms);
+    int64_t ready_ms = maximum(job->submitted_ms, job->not_before_ms);
 
     *turn = (struct mu_pick_turn){
         .job = job,
         .flow = flow,
         .last_run = user ? user->last_run : 0,
-        .since_ms = later(ready_ms, activity->last_start_ms),
+        .since_ms = maximum(ready_ms, activity->last_start_ms),
         .ready = ready,
-        .is_aged = user && scene->aging_ms > 0 && user->running_since_ms < ready_ms &&
-                   scene->wall_ms - later(ready_ms, user->last_end_ms) >= scene->aging_ms,
+        .is_aged = user && context->aging_ms > 0 && user->running_since_ms < ready_ms &&
+                   context->wall_ms - maximum(ready_ms, user->last_end_ms) >= context->aging_ms,
         .is_short = user && activity->short_ends * SHORT_SHARE > activity->ends &&
                     !activity->has_long_run,
         .is_frequent = activity->recent_ends * SHORT_SHARE >= ENDS_READ};
@@ -264,8 +264,8 @@ job_read(struct reading *reading, const struct mu_job *job)
     user = flow->user;
     if (user && position > 0) {
         user->last_run = activity->last_run > user->last_run ? activity->last_run : user->last_run;
-        user->running_since_ms = later(user->running_since_ms, activity->running_since_ms);
-        user->last_end_ms = later(user->last_end_ms, activity->last_end_ms);
+        user->running_since_ms = maximum(user->running_since_ms, activity->running_since_ms);
+        user->last_end_ms = maximum(user->last_end_ms, activity->last_end_ms);
         user->tasks += job->running;
         user->weight += job->running * mu_pick_weight(job);
     }
@@ -322,7 +322,7 @@ flows_sort(struct mu_pick *pick)
 void
 mu_pick_turns_make(struct mu_pick *pick)
 {
-    const struct mu_jobs *jobs = pick->scene->jobs;
+    const struct mu_jobs *jobs = pick->context->jobs;
     struct reading reading = {.pick = pick};
 
     mu_map_init(&reading.activity_positions, pick->arena);
@@ -339,7 +339,7 @@ mu_pick_turns_make(struct mu_pick *pick)
 /* All users with less than an equal share of the CPUs rank the same. Otherwise a reservation
  * would defeat itself: it lowers what the others run, and they would come first again. */
 static int64_t
-standing(const struct mu_pick *pick, const struct mu_pick_user *user)
+fair_share_rank(const struct mu_pick *pick, const struct mu_pick_user *user)
 {
     return user && user->weight * pick->users_count >= pick->cpu_total ? user->weight : 0;
 }
@@ -367,8 +367,8 @@ is_before(const struct mu_pick *pick, const struct mu_pick_flow *a, const struct
     }
     a_run = last_served(a);
     b_run = last_served(b);
-    if (standing(pick, a->user) != standing(pick, b->user)) {
-        return standing(pick, a->user) < standing(pick, b->user);
+    if (fair_share_rank(pick, a->user) != fair_share_rank(pick, b->user)) {
+        return fair_share_rank(pick, a->user) < fair_share_rank(pick, b->user);
     }
     return a_run != b_run ? a_run < b_run : a->head->job->id < b->head->job->id;
 }

@@ -39,7 +39,7 @@ has_extra_slot(const struct mu_pick_host *host, const struct mu_pick_turn *turn)
 {
     const struct mu_load *load = host->node->load;
     const struct mu_pick_pool *cpu = host->cpu;
-    int64_t extra = mu_job_prefetch_stock(cpu->usable, turn->is_frequent ? host->recent_ends : 0);
+    int64_t extra = mu_job_prefetch_depth(cpu->usable, turn->is_frequent ? host->recent_ends : 0);
 
     return host->node->is_cpu_automatic && cpu->usable == cpu->room->capacity &&
            cpu->reserved == 0 && cpu->free + extra > 0 && !host->is_saturated && load &&
@@ -56,7 +56,7 @@ may_share_cpu(const struct mu_pick *pick, const struct mu_pick_host *host,
         return false;
     }
     if (*turn->job->series) {
-        return pick->scene->wall_ms - turn->since_ms >= MU_PICK_SCHEDULE_WAIT_MS &&
+        return pick->context->wall_ms - turn->since_ms >= MU_PICK_SCHEDULE_WAIT_MS &&
                host->scheduled < (int64_t)host->cpu->room->capacity + SCHEDULE_EXTRA_SLOTS;
     }
     /* A node keeps no stock of these, and would start them all at once; see prefetch.h. */
@@ -132,14 +132,14 @@ alternatives_find(const struct mu_pick *pick, const struct mu_job *job)
 {
     struct alternatives found = {.is_known = true};
 
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
 
         if (!is_alternative(host, job)) {
             continue;
         }
         found.spare_milli += host->spare_milli;
-        if (host->is_saturated || pick->scene->wall_ms - host->progress_ms >= MU_PICK_PATIENCE_MS) {
+        if (host->is_saturated || pick->context->wall_ms - host->progress_ms >= MU_PICK_PATIENCE_MS) {
             continue;
         }
         if (core_speed_milli(host) > core_speed_milli(found.fastest[0])) {
@@ -156,7 +156,7 @@ alternatives_find(const struct mu_pick *pick, const struct mu_job *job)
  * this node, and at the end of an array of short tasks, if the other nodes would finish all
  * the remaining tasks before this node finishes one. */
 static bool
-is_passed_over(const struct mu_pick *pick, const struct mu_pick_host *host,
+should_await_other_node(const struct mu_pick *pick, const struct mu_pick_host *host,
                const struct mu_pick_turn *turn, enum fit fit, struct alternatives *all)
 {
     int64_t speed = speed_milli(host, turn->job);
@@ -165,7 +165,7 @@ is_passed_over(const struct mu_pick *pick, const struct mu_pick_host *host,
     bool has_better;
 
     if (speed < 0 || (!host->is_saturated && !turn->is_short) ||
-        pick->scene->wall_ms - turn->since_ms >= MU_PICK_PATIENCE_MS) {
+        pick->context->wall_ms - turn->since_ms >= MU_PICK_PATIENCE_MS) {
         return false;
     }
     if (!all->is_known) {
@@ -207,18 +207,18 @@ is_better(const struct offer *a, const struct offer *b)
 struct mu_pick_host *
 mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
 {
-    uint32_t queue = mu_pick_queue(pick->scene, turn->job);
+    uint32_t queue = mu_pick_queue(pick->context, turn->job);
     const struct mu_pick_host *passed = NULL;
     struct alternatives alternatives = {0};
     struct offer best = {0};
 
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         struct mu_pick_host *host = &pick->hosts[i];
         struct offer offer = {.host = host};
         enum fit fit;
 
         if (host->node->obstacle || !mu_pick_is_allowed(host, turn->job) ||
-            !mu_pick_queue_has_room(pick, host, queue)) {
+            !mu_pick_queue_has_capacity(pick, host, queue)) {
             continue;
         }
         fit = fit_check(pick, host, turn, &offer.share);
@@ -229,7 +229,7 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
         if (!is_better(&offer, &best)) {
             continue;
         }
-        if (!is_passed_over(pick, host, turn, fit, &alternatives)) {
+        if (!should_await_other_node(pick, host, turn, fit, &alternatives)) {
             best = offer;
         } else if (fit == FIT_FREE) {
             passed = host;
@@ -275,8 +275,8 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
     uint32_t count = mu_pick_demands(host, turn->job, demands);
-    int64_t aging_ms = pick->scene->aging_ms;
-    int64_t halfway_ms = turn->since_ms + (pick->scene->wall_ms - turn->since_ms) / 2;
+    int64_t aging_ms = pick->context->aging_ms;
+    int64_t halfway_ms = turn->since_ms + (pick->context->wall_ms - turn->since_ms) / 2;
     int64_t cost = 0;
     bool is_first = false;
     bool is_stuck = false;
@@ -307,14 +307,14 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
 struct mu_pick_host *
 mu_pick_reserve(struct mu_pick *pick, const struct mu_pick_turn *turn)
 {
-    uint32_t queue = mu_pick_queue(pick->scene, turn->job);
+    uint32_t queue = mu_pick_queue(pick->context, turn->job);
     struct mu_pick_host *best = NULL;
     int64_t best_cost = INT64_MAX;
 
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         struct mu_pick_host *host = &pick->hosts[i];
 
-        if (mu_pick_is_suitable(host, turn->job) && mu_pick_queue_has_room(pick, host, queue)) {
+        if (mu_pick_is_suitable(host, turn->job) && mu_pick_queue_has_capacity(pick, host, queue)) {
             int64_t cost = reservation_cost(pick, host, turn);
 
             if (cost >= 0 && cost < best_cost) {
@@ -324,7 +324,7 @@ mu_pick_reserve(struct mu_pick *pick, const struct mu_pick_turn *turn)
         }
     }
     if (best) {
-        mu_pick_book_reservation(pick, best, turn);
+        mu_pick_add_reservation(pick, best, turn);
     }
     return best;
 }

@@ -17,7 +17,7 @@ enum {
 
 /* The account of one capacity of a node. */
 struct mu_pick_pool {
-    const struct mu_job_room *room;
+    const struct mu_job_capacity *room;
     int64_t usable;   /* What would be free if no task ran. */
     int64_t free;     /* Negative if it is overcommitted. */
     int64_t reserved; /* For waiting jobs; can exceed 'free'. */
@@ -108,7 +108,7 @@ struct mu_pick_turn {
 };
 
 struct mu_pick {
-    const struct mu_job_scene *scene;
+    const struct mu_job_context *context;
     struct mu_arena *arena;
     uint32_t max;
     MU_VEC(struct mu_job_entry) entries;
@@ -129,7 +129,7 @@ struct mu_pick {
 /* pick.c */
 
 /* Runs a whole pick. */
-struct mu_pick *mu_pick_run(const struct mu_job_scene *scene, struct mu_arena *arena,
+struct mu_pick *mu_pick_run(const struct mu_job_context *context, struct mu_arena *arena,
                             uint32_t max);
 /* Adds an entry; returns null if the pick is full. */
 struct mu_job_entry *mu_pick_add(struct mu_pick *pick, enum mu_job_entry_type type);
@@ -152,12 +152,12 @@ void mu_pick_hosts_make(struct mu_pick *pick);
 uint32_t mu_pick_demands(const struct mu_pick_host *host, const struct mu_job *job,
                          struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX]);
 /* Books a task that is granted now, or a reservation. */
-void mu_pick_book(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job);
-void mu_pick_book_reservation(struct mu_pick *pick, struct mu_pick_host *host,
+void mu_pick_allocate(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job);
+void mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
                               const struct mu_pick_turn *turn);
 /* Returns the index of the job's queue; the number of queues if it has no limits. */
-uint32_t mu_pick_queue(const struct mu_job_scene *scene, const struct mu_job *job);
-bool mu_pick_queue_has_room(const struct mu_pick *pick, const struct mu_pick_host *host,
+uint32_t mu_pick_queue(const struct mu_job_context *context, const struct mu_job *job);
+bool mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host,
                             uint32_t queue);
 /* Whether the options of the job allow the node, and the node has not refused the job. */
 bool mu_pick_is_allowed(const struct mu_pick_host *host, const struct mu_job *job);

@@ -25,10 +25,10 @@ struct question {
 };
 
 static const char *
-dependency_why(const struct mu_job_scene *scene, const struct mu_job *job, struct mu_arena *arena)
+dependency_why(const struct mu_job_context *context, const struct mu_job *job, struct mu_arena *arena)
 {
     for (uint32_t i = 0; i < job->after_count; i++) {
-        const struct mu_job *before = mu_job_table_find(scene->jobs, job->after[i]);
+        const struct mu_job *before = mu_job_table_find(context->jobs, job->after[i]);
 
         if (!before) {
             return mu_text_make(arena,
@@ -49,7 +49,7 @@ dependency_why(const struct mu_job_scene *scene, const struct mu_job *job, struc
 
 /* Why no task of 'job' may start, whatever is free; null if one may. */
 static const char *
-obstacle_why(const struct mu_job_scene *scene, const struct mu_job *job, struct mu_arena *arena)
+obstacle_why(const struct mu_job_context *context, const struct mu_job *job, struct mu_arena *arena)
 {
     char moment[MU_TIME_SIZE];
 
@@ -58,27 +58,27 @@ obstacle_why(const struct mu_job_scene *scene, const struct mu_job *job, struct 
                             job->id);
     }
     if (job->after_count > 0) {
-        return dependency_why(scene, job, arena);
+        return dependency_why(context, job, arena);
     }
-    if (job->not_before_ms > scene->wall_ms) {
+    if (job->not_before_ms > context->wall_ms) {
         mu_time_format(job->not_before_ms, moment);
         return mu_text_make(arena, "deferred until %s", moment);
     }
-    if (scene->obstacle) {
-        return scene->obstacle;
+    if (context->obstacle) {
+        return context->obstacle;
     }
     if (job->at_once > 0 && job->running >= job->at_once) {
         return mu_text_make(arena, "limit of %" PRIu32 " concurrent tasks reached", job->running);
     }
-    if (mu_job_ready_count(job, scene->wall_ms) == 0) {
-        mu_time_format(mu_job_next_ready_ms(job, scene->wall_ms), moment);
+    if (mu_job_ready_count(job, context->wall_ms) == 0) {
+        mu_time_format(mu_job_next_ready_ms(job, context->wall_ms), moment);
         return mu_text_make(arena, "next retry at %s", moment);
     }
     return NULL;
 }
 
 static bool
-is_open(const struct mu_pick_host *host, const struct mu_job *job)
+is_host_eligible(const struct mu_pick_host *host, const struct mu_job *job)
 {
     return !host->node->obstacle && mu_pick_is_allowed(host, job);
 }
@@ -87,16 +87,16 @@ is_open(const struct mu_pick_host *host, const struct mu_job *job)
 static const char *
 closed_why(const struct question *question)
 {
-    const struct mu_job_scene *scene = question->pick->scene;
+    const struct mu_job_context *context = question->pick->context;
     const struct mu_job *job = question->job;
     const struct mu_job_node *shut = NULL;
 
-    for (uint32_t i = 0; i < scene->nodes_count; i++) {
-        if (is_open(&question->pick->hosts[i], job)) {
+    for (uint32_t i = 0; i < context->nodes_count; i++) {
+        if (is_host_eligible(&question->pick->hosts[i], job)) {
             return NULL;
         }
         if (!shut && mu_pick_is_allowed(&question->pick->hosts[i], job)) {
-            shut = &scene->nodes[i];
+            shut = &context->nodes[i];
         }
     }
     if (shut) {
@@ -158,15 +158,15 @@ supply_find(const struct question *question)
     struct supply worst = {0};
     uint32_t count;
 
-    while (!is_open(first, question->job)) {
+    while (!is_host_eligible(first, question->job)) {
         first++;
     }
     count = mu_pick_demands(first, question->job, demands);
     for (uint32_t i = 0; i < count; i++) {
         struct supply supply = {.demand = demands[i]};
 
-        for (uint32_t k = 0; k < pick->scene->nodes_count; k++) {
-            if (is_open(&pick->hosts[k], question->job)) {
+        for (uint32_t k = 0; k < pick->context->nodes_count; k++) {
+            if (is_host_eligible(&pick->hosts[k], question->job)) {
                 supply_add(&supply, &pick->hosts[k]);
             }
         }
@@ -197,7 +197,7 @@ unsuitable_why(const struct question *question)
     const struct mu_job_node *shut = NULL;
     bool may_fit = false;
 
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
 
         if (mu_pick_is_allowed(host, question->job) && mu_pick_may_fit(host, question->job)) {
@@ -266,18 +266,18 @@ busy_why(const struct question *question)
 {
     const struct mu_pick *pick = question->pick;
     const struct mu_pick_turn *turn = question->turn;
-    uint32_t queue = mu_pick_queue(pick->scene, question->job);
+    uint32_t queue = mu_pick_queue(pick->context, question->job);
     const struct mu_pick_turn *ahead = NULL;
     bool has_queue_room = turn->host != NULL;
     struct supply supply;
     const char *shortage;
 
-    for (uint32_t i = 0; i < pick->scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
         const struct mu_pick_turn *holder = host->holder;
 
         if (!mu_pick_is_suitable(host, question->job) ||
-            !mu_pick_queue_has_room(pick, host, queue)) {
+            !mu_pick_queue_has_capacity(pick, host, queue)) {
             continue;
         }
         has_queue_room = true;
@@ -297,7 +297,7 @@ busy_why(const struct question *question)
                             question->job->queue,
                             pick->is_queue_reserved[queue] ? ", counting reservations" : "");
     }
-    if (!supply.freest && queue < pick->scene->queues_count && !turn->host) {
+    if (!supply.freest && queue < pick->context->queues_count && !turn->host) {
         return mu_text_make(question->arena,
                             "no node has both enough free capacity and a free slot of queue %s",
                             question->job->queue);
@@ -324,7 +324,7 @@ verdict_why(const struct question *question)
     case MU_PICK_USER_LIMIT:
         return mu_text_make(question->arena,
                             "user \"%s\" has reached job-user-limit (%" PRIu32 " running tasks%s)",
-                            question->job->user, question->pick->scene->user_limit,
+                            question->job->user, question->pick->context->user_limit,
                             turn->flow->user->reserved > 0 ? ", counting reservations" : "");
     case MU_PICK_RUNS_LIMIT:
         return mu_text_make(question->arena,
@@ -351,23 +351,23 @@ turn_find(const struct mu_pick *pick, uint64_t id)
 }
 
 static const struct mu_pick *
-trial_run(const struct mu_job_scene *scene, struct mu_arena *arena)
+trial_run(const struct mu_job_context *context, struct mu_arena *arena)
 {
-    struct mu_job_memo *memo = scene->memo;
+    struct mu_job_memo *memo = context->memo;
 
     if (!memo) {
-        return mu_pick_run(scene, arena, UINT32_MAX);
+        return mu_pick_run(context, arena, UINT32_MAX);
     }
     if (!memo->pick) {
         /* The caller may move its scene. */
-        memo->pick = mu_pick_run(mu_arena_copy(memo->arena, scene, sizeof(*scene)), memo->arena,
+        memo->pick = mu_pick_run(mu_arena_copy(memo->arena, context, sizeof(*context)), memo->arena,
                                  UINT32_MAX);
     }
     return memo->pick;
 }
 
 const char *
-mu_job_why(const struct mu_job_scene *scene, const struct mu_job *job, struct mu_arena *arena)
+mu_job_why(const struct mu_job_context *context, const struct mu_job *job, struct mu_arena *arena)
 {
     struct question question = {.job = job, .arena = arena};
     const char *why;
@@ -375,11 +375,11 @@ mu_job_why(const struct mu_job_scene *scene, const struct mu_job *job, struct mu
     if (job->ended_ms != 0 || mu_job_waiting(job) == 0) {
         return NULL;
     }
-    why = obstacle_why(scene, job, arena);
+    why = obstacle_why(context, job, arena);
     if (why) {
         return why;
     }
-    question.pick = trial_run(scene, arena);
+    question.pick = trial_run(context, arena);
     question.turn = turn_find(question.pick, job->id);
     why = closed_why(&question);
     if (why) {
@@ -392,7 +392,7 @@ mu_job_why(const struct mu_job_scene *scene, const struct mu_job *job, struct mu
     if (question.turn->granted > 0 && question.turn->verdict == MU_PICK_OPEN) {
         return verdict_why(&question);
     }
-    for (uint32_t i = 0; i < scene->nodes_count; i++) {
+    for (uint32_t i = 0; i < context->nodes_count; i++) {
         if (mu_pick_is_suitable(&question.pick->hosts[i], job)) {
             return verdict_why(&question);
         }

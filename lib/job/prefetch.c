@@ -6,15 +6,15 @@
 enum { RECENT_PER_TASK = 4, STOCK_MAX = 48 };
 
 int64_t
-mu_job_prefetch_basic(int64_t cpus)
+mu_job_prefetch_base_depth(int64_t cpus)
 {
     return cpus / 4 > MU_JOB_PREFETCH_MIN ? cpus / 4 : MU_JOB_PREFETCH_MIN;
 }
 
 int64_t
-mu_job_prefetch_stock(int64_t cpus, uint32_t recent)
+mu_job_prefetch_depth(int64_t cpus, uint32_t recent)
 {
-    int64_t basic = mu_job_prefetch_basic(cpus);
+    int64_t basic = mu_job_prefetch_base_depth(cpus);
     int64_t stock = recent / RECENT_PER_TASK < STOCK_MAX ? recent / RECENT_PER_TASK : STOCK_MAX;
 
     return stock > basic ? stock : basic;
@@ -53,7 +53,7 @@ mu_job_prefetch_find(const struct mu_jobs *jobs, const struct mu_job_prefetch_no
                 prefetch.first = run->number;
             }
             if (prefetch.surplus == 0 &&
-                busy + prefetch.count > node->cpus + mu_job_prefetch_basic(node->cpus)) {
+                busy + prefetch.count > node->cpus + mu_job_prefetch_base_depth(node->cpus)) {
                 prefetch.surplus = run->number;
             }
         }

@@ -37,11 +37,11 @@ struct mu_job_prefetch {
 
 /* The basic stock hides the two commits between two tasks: a quarter as many as there are CPUs,
  * and at least MU_JOB_PREFETCH_MIN. */
-int64_t mu_job_prefetch_basic(int64_t cpus);
+int64_t mu_job_prefetch_base_depth(int64_t cpus);
 
 /* The stock of a node that has finished 'recent' tasks in the last second or two. With very short
  * tasks it is larger, because each commit takes CPU time from them. */
-int64_t mu_job_prefetch_stock(int64_t cpus, uint32_t recent);
+int64_t mu_job_prefetch_depth(int64_t cpus, uint32_t recent);
 
 struct mu_job_prefetch mu_job_prefetch_find(const struct mu_jobs *jobs,
                                             const struct mu_job_prefetch_node *node);

@@ -40,7 +40,7 @@ empties_node(enum mu_procedure_kind kind)
 
 /* The right to drain can be limited to one node. */
 static bool
-is_own(const struct mu_procedure *procedure, const struct mu_procedure_request *request)
+has_same_owner(const struct mu_procedure *procedure, const struct mu_procedure_request *request)
 {
     return procedure->kind == request->kind && procedure->owner == request->owner &&
            (request->kind != MU_PROCEDURE_DRAIN || strcmp(procedure->node, request->node) == 0);
@@ -64,7 +64,7 @@ mu_procedure_find_conflict(const struct mu_jobs *jobs, const struct mu_procedure
 {
     const struct mu_procedure first = mu_procedure_find(jobs, wall_ms);
 
-    if (first.kind == MU_PROCEDURE_NONE || is_own(&first, request) ||
+    if (first.kind == MU_PROCEDURE_NONE || has_same_owner(&first, request) ||
         is_nested(jobs, &first, request)) {
         return NULL;
     }
@@ -147,7 +147,7 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
     if (is_nested(jobs, &first, request)) {
         return mu_job_done();
     }
-    if (is_own(&first, request)) {
+    if (has_same_owner(&first, request)) {
         change_withdraw(&jobs->procedures);
     }
     jobs->update.baseline.is_met = false;
@@ -155,7 +155,7 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
         (struct mu_procedure){.kind = request->kind,
                               .owner = request->owner,
                               .node = request->node,
-                              .started_ms = is_own(&first, request) ? first.started_ms : wall_ms,
+                              .started_ms = has_same_owner(&first, request) ? first.started_ms : wall_ms,
                               .until_ms = wall_ms + request->duration_ms};
     if (request->kind == MU_PROCEDURE_BALANCE) {
         change_add(work, request->change);
@@ -225,7 +225,7 @@ mu_job_procedure_apply(const struct mu_job_work *work)
     if (request.action == MU_PROCEDURE_START) {
         return start_apply(work, &request);
     }
-    if (is_own(&record->current, &request)) {
+    if (has_same_owner(&record->current, &request)) {
         if (request.action == MU_PROCEDURE_CANCEL) {
             change_withdraw(record);
         }

@@ -53,7 +53,7 @@ range_remove(struct mu_job_ranges *ranges, uint32_t at)
 }
 
 static bool
-are_one(const struct mu_job_range *a, const struct mu_job_range *b)
+are_mergeable(const struct mu_job_range *a, const struct mu_job_range *b)
 {
     return a->first + a->count == b->first && a->tries == b->tries &&
            a->losses == b->losses && a->ready_ms == b->ready_ms &&
@@ -71,13 +71,13 @@ mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena,
     if (parts.count == 0) {
         return;
     }
-    if (at > 0 && are_one(&ranges->items[at - 1], &parts)) {
+    if (at > 0 && are_mergeable(&ranges->items[at - 1], &parts)) {
         ranges->items[--at].count += parts.count;
     } else {
         *range_insert(ranges, arena, at) = parts;
     }
     if (at + 1 < ranges->count &&
-        are_one(&ranges->items[at], &ranges->items[at + 1])) {
+        are_mergeable(&ranges->items[at], &ranges->items[at + 1])) {
         ranges->items[at].count += ranges->items[at + 1].count;
         range_remove(ranges, at + 1);
     }

@@ -165,7 +165,7 @@ mu_job_results_is_failure(const struct mu_job_results *results, size_t i)
 }
 
 static uint32_t
-at_least_first(const struct mu_job_results *results, uint32_t index)
+index_clamp(const struct mu_job_results *results, uint32_t index)
 {
     return index > results->first_index ? index : results->first_index;
 }
@@ -176,8 +176,8 @@ mu_job_results_count_tasks(const struct mu_job_results *results,
 {
     uint64_t step = results->index_step;
     uint64_t from =
-        (at_least_first(results, query->first) - results->first_index + step - 1) / step;
-    uint64_t to = (at_least_first(results, query->last) - results->first_index) / step + 1;
+        (index_clamp(results, query->first) - results->first_index + step - 1) / step;
+    uint64_t to = (index_clamp(results, query->last) - results->first_index) / step + 1;
 
     to = to < results->tasks ? to : results->tasks;
     return to > from ? (uint32_t)(to - from) : 0;
@@ -192,7 +192,7 @@ ends_filter(struct mu_job_results *results, const struct mu_job_results_query *q
 
     for (size_t i = 0; i < results->ends.count; i++) {
         if (query->is_page || (ends[i].part >= query->first &&
-                               ends[i].part <= at_least_first(results, query->last))) {
+                               ends[i].part <= index_clamp(results, query->last))) {
             ends[count++] = ends[i];
         }
     }

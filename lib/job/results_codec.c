@@ -70,7 +70,7 @@ run_read(struct mu_job_results *results, struct mu_arena *arena, struct line *li
     end.part = take_u32(line);
     end.node_id = take_u32(line);
     end.tries = take_u32(line);
-    end.how = (enum mu_job_how)take(line, MU_JOB_LOST);
+    end.how = (enum mu_job_end_cause)take(line, MU_JOB_LOST);
     end.rc = (int32_t)take_u32(line);
     end.is_final = take(line, 1) == 1;
     end.granted_ms = take_i64(line);

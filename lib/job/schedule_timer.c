@@ -34,7 +34,7 @@ restart(struct mu_schedule_timer *timer, int64_t from_ms)
 /* 'next_s' might have been computed in another time zone: on another node, or before the
  * zone was changed. The nearest due time in this zone stands for the same run. */
 static void
-align(struct mu_schedule_timer *timer)
+due_time_align(struct mu_schedule_timer *timer)
 {
     const struct mu_due *due = &timer->schedule->due;
     int64_t planned_s = timer->next_s;
@@ -70,7 +70,7 @@ mu_schedule_timer_start(struct mu_schedule_timer *timer, const struct mu_job_ser
                        : now_ms);
     if (has_past && !is_changed && series->next_due_ms > timer->done_ms) {
         timer->next_s = series->next_due_ms / 1000;
-        align(timer);
+        due_time_align(timer);
     }
 }
 
@@ -83,7 +83,7 @@ mu_schedule_timer_review(struct mu_schedule_timer *timer, int64_t now_ms)
         restart(timer, now_ms);
         return true;
     }
-    align(timer);
+    due_time_align(timer);
     return timer->next_s != next_s;
 }
 

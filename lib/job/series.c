@@ -56,7 +56,7 @@ is_announcing(const struct mu_job_entry *entry)
 }
 
 static void
-announce(const struct mu_job_work *work)
+next_due_record(const struct mu_job_work *work)
 {
     const struct mu_job_entry *entry = work->entry;
     struct mu_job_series *series = series_get(work->jobs, entry->job.series);
@@ -77,7 +77,7 @@ mu_job_series_repeat(const struct mu_job_work *work)
     const struct mu_job *job = &work->entry->job;
     struct mu_job_series *series = series_get(work->jobs, job->series);
 
-    announce(work);
+    next_due_record(work);
     if (series && is_announcing(work->entry) && series->newest_due_ms < job->due_ms) {
         series->newest_due_ms = job->due_ms;
     }
@@ -86,7 +86,7 @@ mu_job_series_repeat(const struct mu_job_work *work)
 /* Otherwise one run under a clock that was a year ahead would silence the schedule for a
  * year. */
 static bool
-is_ahead(const struct mu_job_series *series, const struct mu_job_entry *entry)
+is_due_time_in_future(const struct mu_job_series *series, const struct mu_job_entry *entry)
 {
     return is_announcing(entry) && series->newest_due_ms > CLOCK_ERROR_MS &&
            series->newest_due_ms - CLOCK_ERROR_MS > entry->wall_ms &&
@@ -106,8 +106,8 @@ mu_job_series_submit(const struct mu_job_work *work)
     if (job->is_manual) {
         return 0;
     }
-    announce(work);
-    if (series->newest_due_ms >= job->due_ms && !is_ahead(series, work->entry)) {
+    next_due_record(work);
+    if (series->newest_due_ms >= job->due_ms && !is_due_time_in_future(series, work->entry)) {
         return -EALREADY;
     }
     series->newest_due_ms = job->due_ms;
@@ -148,7 +148,7 @@ mu_job_series_finish(struct mu_jobs *jobs, const struct mu_job *job)
 }
 
 void
-mu_job_series_forget(struct mu_jobs *jobs, const struct mu_job_entry *entry)
+mu_job_series_remove(struct mu_jobs *jobs, const struct mu_job_entry *entry)
 {
     struct mu_job_series *series = series_get(jobs, entry->text);
 

@@ -134,7 +134,7 @@ mu_job_order_output(const struct mu_job_order *order, struct mu_arena *arena)
 void
 mu_job_result_visit(struct mu_archive *archive, struct mu_job_result *result)
 {
-    result->how = (enum mu_job_how)mu_archive_enum(archive, result->how, MU_JOB_LOST + 1);
+    result->how = (enum mu_job_end_cause)mu_archive_enum(archive, result->how, MU_JOB_LOST + 1);
     mu_archive_i32(archive, &result->rc);
     mu_archive_text(archive, &result->text);
 }

@@ -54,7 +54,7 @@ struct mu_job_order {
 
 /* How a run ended. */
 struct mu_job_result {
-    enum mu_job_how how;
+    enum mu_job_end_cause how;
     int32_t rc;
     const char *text; /* What there is to say, or empty. */
 };

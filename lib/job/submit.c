@@ -99,7 +99,7 @@ mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
 
 /* Removes the dependencies that are met already, and refuses those that are missed. */
 static struct mu_job_answer
-after_settle(const struct mu_job_work *work, struct mu_job *job)
+dependencies_resolve(const struct mu_job_work *work, struct mu_job *job)
 {
     uint32_t kept = 0;
 
@@ -143,7 +143,7 @@ is_for_due_time(const struct mu_job *job)
 
 /* Whether the table has to be searched for an earlier copy of the submission. */
 static bool
-may_have_twin(const struct mu_jobs *jobs, const struct mu_job *job)
+may_have_duplicate(const struct mu_jobs *jobs, const struct mu_job *job)
 {
     const struct mu_job_series *series = mu_job_table_find_series(jobs, job->series);
 
@@ -160,9 +160,9 @@ may_have_twin(const struct mu_jobs *jobs, const struct mu_job *job)
 
 /* The job that an earlier copy of the same submission has made. */
 static const struct mu_job *
-twin_find(const struct mu_jobs *jobs, const struct mu_job *job)
+duplicate_find(const struct mu_jobs *jobs, const struct mu_job *job)
 {
-    for (uint32_t i = may_have_twin(jobs, job) ? jobs->jobs_count : 0; i-- > 0;) {
+    for (uint32_t i = may_have_duplicate(jobs, job) ? jobs->jobs_count : 0; i-- > 0;) {
         const struct mu_job *other = &jobs->jobs[i];
 
         if ((job->request != 0 && other->request == job->request &&
@@ -229,7 +229,7 @@ job_add(const struct mu_job_work *work, struct mu_job *job)
 }
 
 static struct mu_job_answer
-room_check(const struct mu_job_work *work, const struct mu_job *job)
+limits_check(const struct mu_job_work *work, const struct mu_job *job)
 {
     struct mu_errbuf err;
     int r = mu_job_totals_check_table(&work->jobs->totals, job, &err);
@@ -244,7 +244,7 @@ struct mu_job_answer
 mu_job_submit_apply(const struct mu_job_work *work)
 {
     struct mu_job job = work->entry->job;
-    const struct mu_job *twin;
+    const struct mu_job *duplicate;
     struct mu_job_answer answer;
     struct mu_errbuf err;
     int r = mu_job_check(&job, &err);
@@ -255,14 +255,14 @@ mu_job_submit_apply(const struct mu_job_work *work)
     job.incarnation = work->entry->incarnation;
     job.request = work->entry->request;
     job.submitted_ms = work->entry->wall_ms;
-    twin = twin_find(work->jobs, &job);
-    if (twin) {
+    duplicate = duplicate_find(work->jobs, &job);
+    if (duplicate) {
         mu_job_series_repeat(work);
-        return (struct mu_job_answer){.id = twin->id, .text = ""};
+        return (struct mu_job_answer){.id = duplicate->id, .text = ""};
     }
-    answer = after_settle(work, &job);
+    answer = dependencies_resolve(work, &job);
     if (answer.error == 0) {
-        answer = room_check(work, &job);
+        answer = limits_check(work, &job);
     }
     if (answer.error != 0) {
         return answer;

@@ -145,7 +145,7 @@ mu_job_after_name(enum mu_job_after kind)
 }
 
 int32_t
-mu_job_end_status(enum mu_job_how how, int32_t rc)
+mu_job_end_status(enum mu_job_end_cause how, int32_t rc)
 {
     if (how == MU_JOB_EXITED) {
         return rc;

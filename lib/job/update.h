@@ -59,7 +59,7 @@ struct mu_update_node {
     bool must_reprobe;   /* A user has asked to repeat the probes. */
     bool was_armed;      /* Extension. Its watchdog was armed when its drain started. */
     uint32_t node_id;    /* Set at the launch. */
-    uint64_t life;       /* The boot of the launch, as mu_job_life(). */
+    uint64_t life;       /* The boot of the launch, as mu_job_hash_boot_id(). */
     uint64_t job;        /* The job of the command; 0: none was started. */
     uint64_t reboot_job; /* The job of the reboot; 0: none was started. */
     int64_t since_ms;    /* Wall clock of the last change of 'phase' or 'is_failed'. */

@@ -208,7 +208,7 @@ control_apply(const struct mu_job_work *work, struct mu_update *next)
 static void
 job_cancel(const struct mu_job_work *work, uint64_t id)
 {
-    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_WORD,
+    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_CONTROL,
                                        .word = MU_JOB_CANCEL,
                                        .wall_ms = work->entry->wall_ms,
                                        .id = id,

@@ -50,7 +50,7 @@ mu_load_percent(int32_t part, int32_t whole)
 
 /* The two are not read at the same instant, so the part can exceed the whole. */
 static int32_t
-rest(int32_t whole, int32_t part)
+remainder_of(int32_t whole, int32_t part)
 {
     if (whole < 0 || part < 0) {
         return MU_LOAD_UNKNOWN;
@@ -61,23 +61,23 @@ rest(int32_t whole, int32_t part)
 int32_t
 mu_load_memory_used_mib(const struct mu_load *load)
 {
-    return rest(load->memory_total_mib, load->memory_available_mib);
+    return remainder_of(load->memory_total_mib, load->memory_available_mib);
 }
 
 int32_t
 mu_load_other_cpu_milli(const struct mu_load *load)
 {
-    return rest(load->cpu_used_milli, load->cpu_jobs_milli);
+    return remainder_of(load->cpu_used_milli, load->cpu_jobs_milli);
 }
 
 int32_t
 mu_load_other_memory_mib(const struct mu_load *load)
 {
-    return rest(mu_load_memory_used_mib(load), load->memory_jobs_mib);
+    return remainder_of(mu_load_memory_used_mib(load), load->memory_jobs_mib);
 }
 
 struct mu_load_shortage
-mu_load_judge(const struct mu_load *load, int32_t threshold)
+mu_load_find_shortage(const struct mu_load *load, int32_t threshold)
 {
     int64_t cpu = mu_load_other_cpu_milli(load);
     int64_t memory = mu_load_other_memory_mib(load);

@@ -100,7 +100,7 @@ int32_t mu_load_other_memory_mib(const struct mu_load *load);
 /* Decides whether a node is overloaded: work other than jobs uses 'threshold' per cent of its
  * CPU or more, or leaves less than MU_LOAD_MEMORY_RESERVE per cent of its memory. Jobs do not
  * count, because they are meant to fill idle time. An unknown figure is no shortage. */
-struct mu_load_shortage mu_load_judge(const struct mu_load *load, int32_t threshold);
+struct mu_load_shortage mu_load_find_shortage(const struct mu_load *load, int32_t threshold);
 
 /* Tells whether the node itself has reported a shortage. */
 bool mu_load_is_overloaded(const struct mu_load *load);

@@ -12,7 +12,7 @@ enum {
 };
 
 static int32_t
-figure(int64_t value)
+value_clamp(int64_t value)
 {
     return value < 0 ? MU_LOAD_UNKNOWN : value > INT32_MAX ? INT32_MAX : (int32_t)value;
 }
@@ -20,7 +20,7 @@ figure(int64_t value)
 int32_t
 mu_load_mib(int64_t bytes)
 {
-    return bytes < 0 ? MU_LOAD_UNKNOWN : figure(((bytes >> 19) + 1) >> 1);
+    return bytes < 0 ? MU_LOAD_UNKNOWN : value_clamp(((bytes >> 19) + 1) >> 1);
 }
 
 int32_t
@@ -29,7 +29,7 @@ mu_load_rate(int64_t before_us, int64_t now_us, int64_t elapsed_ms)
     if (before_us < 0 || now_us < before_us || elapsed_ms <= 0) {
         return MU_LOAD_UNKNOWN;
     }
-    return figure((now_us - before_us) / elapsed_ms);
+    return value_clamp((now_us - before_us) / elapsed_ms);
 }
 
 int32_t
@@ -92,7 +92,7 @@ static void
 streaks_take(struct mu_load_meter *meter, struct mu_load *load, int64_t elapsed_ms,
              struct mu_load_policy policy)
 {
-    struct mu_load_shortage shortage = mu_load_judge(load, policy.threshold);
+    struct mu_load_shortage shortage = mu_load_find_shortage(load, policy.threshold);
     bool is_calm = mu_load_other_cpu_milli(load) >= 0 && mu_load_other_memory_mib(load) >= 0 &&
                    !shortage.is_cpu_short && !shortage.is_memory_short;
 
@@ -109,13 +109,13 @@ mu_load_meter_take(struct mu_load_meter *meter, const struct mu_load_counters *c
 {
     int64_t elapsed_ms = counters->at.ms - meter->last.at.ms;
     struct mu_load load = {
-        .cpu_capacity_milli = figure(counters->cpu_capacity_milli),
+        .cpu_capacity_milli = value_clamp(counters->cpu_capacity_milli),
         .memory_total_mib = mu_load_mib(counters->memory_total_bytes),
         .memory_available_mib = mu_load_mib(counters->memory_available_bytes),
         .memory_jobs_mib = counters->has_jobs ? mu_load_mib(counters->jobs_memory_bytes) : 0,
-        .pressure_cpu = figure(counters->pressure_cpu),
-        .pressure_memory = figure(counters->pressure_memory),
-        .pressure_io = figure(counters->pressure_io)};
+        .pressure_cpu = value_clamp(counters->pressure_cpu),
+        .pressure_memory = value_clamp(counters->pressure_memory),
+        .pressure_io = value_clamp(counters->pressure_io)};
 
     if (meter->has_reading && elapsed_ms < GAP_MS) {
         cpu_take(meter, counters, elapsed_ms);

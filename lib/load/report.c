@@ -186,7 +186,7 @@ jobs_differ(const struct mu_load *sent, const struct mu_load *load)
 }
 
 bool
-mu_load_is_news(const struct mu_load *sent, const struct mu_load *load)
+mu_load_has_changed(const struct mu_load *sent, const struct mu_load *load)
 {
     int32_t cpu = load->cpu_capacity_milli;
     int32_t memory = load->memory_total_mib;

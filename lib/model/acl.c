@@ -71,7 +71,7 @@ mu_acl_is_exempt(const char *user)
 }
 
 bool
-mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user)
+mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user)
 {
     const struct mu_doc_element *options = section_find(cib, "crm_config");
     bool is_enabled = false;
@@ -109,7 +109,7 @@ mark_set(struct mu_acl *acl, const struct mu_doc_element *element, enum mark mar
 
 /* The first of two attributes that is there: the newer name, and the older. */
 static const char *
-either(const struct mu_doc_element *element, const char *name, const char *old_name)
+attribute_or_alias(const struct mu_doc_element *element, const char *name, const char *old_name)
 {
     const char *value = mu_doc_get(element, name);
 
@@ -120,8 +120,8 @@ static bool
 is_matched(const struct mu_doc_element *permission,
            const struct mu_doc_element *element)
 {
-    const char *reference = either(permission, "reference", "ref");
-    const char *type = either(permission, "object-type", "tag");
+    const char *reference = attribute_or_alias(permission, "reference", "ref");
+    const char *type = attribute_or_alias(permission, "object-type", "tag");
     const char *attribute = mu_doc_get(permission, "attribute");
 
     return (reference || type || attribute) &&
@@ -209,9 +209,9 @@ mu_acl_is_member(const struct mu_acl_user *user, const char *name)
 }
 
 static bool
-is_for(const struct mu_doc_element *holder, const struct mu_acl_user *user)
+applies_to_user(const struct mu_doc_element *holder, const struct mu_acl_user *user)
 {
-    const char *name = either(holder, "name", "id");
+    const char *name = attribute_or_alias(holder, "name", "id");
 
     if (!name) {
         return false;
@@ -242,7 +242,7 @@ mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
     const struct mu_doc_element *holder = acls ? mu_doc_first(acls) : NULL;
 
     for (; holder; holder = mu_doc_next(holder)) {
-        if (mu_doc_is(holder, "acl_role") || is_for(holder, user) ||
+        if (mu_doc_is(holder, "acl_role") || applies_to_user(holder, user) ||
             (!is_unnamed && !mu_doc_is(holder, "acl_group"))) {
             continue;
         }
@@ -288,7 +288,7 @@ permissions_list(struct mu_arena *arena, const struct mu_doc *cib, const struct 
     for (; holder; holder = mu_doc_next(holder)) {
         const struct mu_doc_element *one = mu_doc_first(holder);
 
-        for (; one && is_for(holder, user); one = mu_doc_next(one)) {
+        for (; one && applies_to_user(holder, user); one = mu_doc_next(one)) {
             if (mu_doc_is(one, "role") || mu_doc_is(one, "role_ref")) {
                 role_add(arena, mu_doc_parent(holder), mu_doc_get(one, "id"), &permissions);
             } else {
@@ -320,8 +320,8 @@ static bool
 permission_list_named(struct mu_arena *arena, const struct mu_doc_element *permission,
                       const char *types, struct mu_index *named)
 {
-    const char *reference = either(permission, "reference", "ref");
-    const char *type = either(permission, "object-type", "tag");
+    const char *reference = attribute_or_alias(permission, "reference", "ref");
+    const char *type = attribute_or_alias(permission, "object-type", "tag");
     const char *xpath = mu_doc_get(permission, "xpath");
     struct mu_doc_pattern pattern;
     bool is_complete;
@@ -437,7 +437,7 @@ mu_acl_unmatched(const struct mu_acl *acl)
 }
 
 bool
-mu_acl_is_open(const struct mu_acl *acl)
+mu_acl_can_read_all(const struct mu_acl *acl)
 {
     for (uint32_t i = 0; i < acl->rows_count; i++) {
         if (access_of(&acl->rows[i]) == MU_ACL_HIDDEN) {
@@ -481,7 +481,7 @@ texts_remove(struct mu_doc_element *element, bool has_secret_only, struct mu_are
 
 /* Leaves the id; of the root what says which version it is. */
 static void
-bare(struct mu_doc_element *element)
+attributes_strip(struct mu_doc_element *element)
 {
     const char *kept = mu_doc_is(element, "cib")
                            ? "id admin_epoch epoch num_updates validate-with "
@@ -520,7 +520,7 @@ mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
         if (!is_kept[i - 1]) {
             mu_doc_remove(elements[i - 1]);
         } else if (access_of(&acl->rows[i - 1]) == MU_ACL_HIDDEN) {
-            bare(elements[i - 1]);
+            attributes_strip(elements[i - 1]);
             texts_remove(elements[i - 1], false, scratch);
         } else if (access_of(&acl->rows[i - 1]) == MU_ACL_READ) {
             secrets_mask(elements[i - 1], scratch);
@@ -599,7 +599,7 @@ has_same_attributes(const struct mu_doc_element *a, const struct mu_doc_element 
 /* What only holds others together may be made by everybody; not where it is about
  * who may do what. */
 static bool
-is_scaffold(const struct mu_doc_element *element)
+is_plain_container(const struct mu_doc_element *element)
 {
     for (const struct mu_doc_element *one = element; one; one = mu_doc_parent(one)) {
         if (mu_doc_is(one, "acls")) {
@@ -620,7 +620,7 @@ struct change {
 /* Looks at an element that stands in both, and at its place: whoever changes the
  * order of two must be allowed to move both. */
 static int
-kept_check(const struct change *change, uint32_t at, uint32_t *newest)
+common_element_check(const struct change *change, uint32_t at, uint32_t *newest)
 {
     const struct row *to = &change->to->rows[at];
     const struct row *from = &change->from->rows[change->was[at]];
@@ -663,8 +663,8 @@ changes_check(const struct change *change, const bool *is_there,
         const struct mu_doc_element *element = change->to->rows[i].element;
 
         if (change->was[i] != MU_INDEX_NONE) {
-            rc = kept_check(change, i, newest);
-        } else if (!is_scaffold(element)) {
+            rc = common_element_check(change, i, newest);
+        } else if (!is_plain_container(element)) {
             rc = mu_acl_check_write(change->to, element, "create", change->err);
         }
     }

@@ -49,7 +49,7 @@ bool mu_acl_is_exempt(const char *user);
 
 /* Tells whether 'cib' limits 'user' at all: enable-acl is true, and it is neither
  * root nor hacluster. */
-bool mu_acl_is_asked(const struct mu_doc *cib, const struct mu_acl_user *user);
+bool mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user);
 
 /* Applies what 'cib' permits 'user' to 'doc', which may be the same or another, on
  * 'arena'. Both have a root called cib. A null 'cib' lets the user read all and change
@@ -81,7 +81,7 @@ enum mu_acl_access mu_acl_get(const struct mu_acl *acl,
 const char *mu_acl_unmatched(const struct mu_acl *acl);
 
 /* Tells whether the user may see all of it. */
-bool mu_acl_is_open(const struct mu_acl *acl);
+bool mu_acl_can_read_all(const struct mu_acl *acl);
 
 /* Returns a copy of the document with what the user may see; elements around it have
  * nothing but their ids, and MU_NAMES_HIDDEN stands for the secrets (model/secret.h)

@@ -68,7 +68,7 @@ timed_sets_strip(struct mu_arena *scratch, const struct mu_doc *cib,
 {
     struct mu_doc *result = mu_doc_copy(doc);
     struct mu_doc *trial = mu_doc_copy(doc);
-    const struct mu_doc_element *twin = mu_doc_root(trial);
+    const struct mu_doc_element *counterpart = mu_doc_root(trial);
     MU_VEC(struct candidate) candidates = {0};
     const struct mu_acl *acl;
 
@@ -76,9 +76,9 @@ timed_sets_strip(struct mu_arena *scratch, const struct mu_doc *cib,
          one = mu_doc_walk(one, mu_doc_root(result))) {
         if (attribute_of_timed_set(one)) {
             *mu_vec_add(scratch, &candidates) =
-                (struct candidate){mu_doc_edit(result, one), mu_doc_parent(twin)};
+                (struct candidate){mu_doc_edit(result, one), mu_doc_parent(counterpart)};
         }
-        twin = mu_doc_walk(twin, mu_doc_root(trial));
+        counterpart = mu_doc_walk(counterpart, mu_doc_root(trial));
     }
     for (size_t i = 0; i < candidates.count; i++) {
         struct candidate *one = &candidates.items[i];

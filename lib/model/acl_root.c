@@ -8,7 +8,7 @@
 #include "doc/doc_child.h"
 #include "model/names.h"
 
-enum power {
+enum privilege {
     POWER_NONE,
     POWER_AGENT,
     POWER_PARAMETERS,
@@ -24,7 +24,7 @@ is_one_of(const struct mu_doc_element *element, const char *names)
 
 /* Returns 'element' or its nearest ancestor with one of 'names', or null. */
 static const struct mu_doc_element *
-enclosing(const struct mu_doc_element *element, const char *names)
+ancestor_find(const struct mu_doc_element *element, const char *names)
 {
     while (element && !is_one_of(element, names)) {
         element = mu_doc_parent(element);
@@ -35,7 +35,7 @@ enclosing(const struct mu_doc_element *element, const char *names)
 static bool
 affects_enable_acl(const struct mu_doc_element *element)
 {
-    const struct mu_doc_element *set = enclosing(element, "cluster_property_set");
+    const struct mu_doc_element *set = ancestor_find(element, "cluster_property_set");
 
     if (mu_doc_is(element, "nvpair") && !mu_doc_get(element, "id-ref")) {
         return set && mu_text_equal_or_null(mu_doc_get(element, "name"), "enable-acl");
@@ -45,56 +45,56 @@ affects_enable_acl(const struct mu_doc_element *element)
 }
 
 /* What the attributes of 'element' itself control. */
-static enum power
-power_direct(const struct mu_doc_element *element)
+static enum privilege
+privilege_direct(const struct mu_doc_element *element)
 {
     const struct mu_doc_element *part;
 
-    if (enclosing(element, "acls") || affects_enable_acl(element)) {
+    if (ancestor_find(element, "acls") || affects_enable_acl(element)) {
         return POWER_ACLS;
     }
-    if (enclosing(element, "alerts")) {
+    if (ancestor_find(element, "alerts")) {
         return POWER_ALERTS;
     }
-    if (!enclosing(element, "resources")) {
+    if (!ancestor_find(element, "resources")) {
         return POWER_NONE;
     }
     if (is_one_of(element, "primitive template bundle")) {
         return POWER_AGENT;
     }
-    part = enclosing(element, "instance_attributes meta_attributes primitive bundle");
+    part = ancestor_find(element, "instance_attributes meta_attributes primitive bundle");
     return mu_doc_is(part, "instance_attributes") || mu_doc_is(part, "bundle")
                ? POWER_PARAMETERS
                : POWER_NONE;
 }
 
 /* What can be created inside 'element'. */
-static enum power
-power_inside(const struct mu_doc_element *element)
+static enum privilege
+privilege_inside(const struct mu_doc_element *element)
 {
     if (is_one_of(element, "cib configuration resources group clone master")) {
         return POWER_AGENT;
     }
-    if (is_one_of(element, "operations op") && enclosing(element, "resources")) {
+    if (is_one_of(element, "operations op") && ancestor_find(element, "resources")) {
         return POWER_PARAMETERS;
     }
     return mu_doc_is(element, "crm_config") ? POWER_ACLS : POWER_NONE;
 }
 
-/* Like power_direct(), and follows id-refs: 'referenced' has their targets. */
-static enum power
-power_of(const struct mu_doc_element *element, const struct mu_index *referenced)
+/* Like privilege_direct(), and follows id-refs: 'referenced' has their targets. */
+static enum privilege
+privilege_of(const struct mu_doc_element *element, const struct mu_index *referenced)
 {
-    enum power power = power_direct(element);
+    enum privilege privilege = privilege_direct(element);
 
-    for (; element && power == POWER_NONE; element = mu_doc_parent(element)) {
+    for (; element && privilege == POWER_NONE; element = mu_doc_parent(element)) {
         const char *id = mu_doc_get(element, "id");
 
         if (id && mu_index_find(referenced, id) != MU_INDEX_NONE) {
-            power = (enum power)mu_index_find(referenced, id);
+            privilege = (enum privilege)mu_index_find(referenced, id);
         }
     }
-    return power;
+    return privilege;
 }
 
 static void
@@ -109,9 +109,9 @@ references_collect(struct mu_arena *arena, const struct mu_doc *cib,
         has_grown = false;
         for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
             const char *target = mu_doc_get(one, "id-ref");
-            enum power power = target ? power_of(one, referenced) : POWER_NONE;
+            enum privilege privilege = target ? privilege_of(one, referenced) : POWER_NONE;
 
-            has_grown |= power != POWER_NONE && mu_index_add(referenced, target, power);
+            has_grown |= privilege != POWER_NONE && mu_index_add(referenced, target, privilege);
         }
     }
 }
@@ -136,21 +136,21 @@ with_placeholders(const struct mu_doc *cib)
 }
 
 static const char *
-power_describe(struct mu_arena *arena, enum power power,
+privilege_describe(struct mu_arena *arena, enum privilege privilege,
                const struct mu_doc_element *element)
 {
     const struct mu_doc_element *resource =
-        enclosing(element, "primitive template bundle group clone master");
+        ancestor_find(element, "primitive template bundle group clone master");
     const char *id = resource ? mu_doc_get(resource, "id") : NULL;
 
-    if (power == POWER_ACLS) {
+    if (privilege == POWER_ACLS) {
         return "may change the ACLs or enable-acl";
     }
-    if (power == POWER_ALERTS) {
+    if (privilege == POWER_ALERTS) {
         return "may change alerts, whose agents run as hacluster";
     }
     return mu_text_make(arena, "may change the %s of %s",
-                        power == POWER_AGENT ? "agent" : "parameters",
+                        privilege == POWER_AGENT ? "agent" : "parameters",
                         id ? id : "a resource");
 }
 
@@ -167,11 +167,11 @@ mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib,
     references_collect(arena, doc, &referenced);
     for (const struct mu_doc_element *one = root; one && !reason;
          one = mu_doc_walk(one, root)) {
-        if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE && !enclosing(one, "status")) {
-            enum power power = power_of(one, &referenced);
+        if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE && !ancestor_find(one, "status")) {
+            enum privilege privilege = privilege_of(one, &referenced);
 
-            power = power == POWER_NONE ? power_inside(one) : power;
-            reason = power == POWER_NONE ? NULL : power_describe(arena, power, one);
+            privilege = privilege == POWER_NONE ? privilege_inside(one) : privilege;
+            reason = privilege == POWER_NONE ? NULL : privilege_describe(arena, privilege, one);
         }
     }
     mu_doc_free(doc);
@@ -192,7 +192,7 @@ privileged_list(struct mu_arena *arena, const struct mu_doc *cib)
         unsigned count = mu_doc_attributes_count(one);
 
         if (count == (mu_doc_get(one, "id") ? 1U : 0U) ||
-            power_of(one, &referenced) == POWER_NONE) {
+            privilege_of(one, &referenced) == POWER_NONE) {
             continue;
         }
         mu_text_buffer_add(&text, "<%s", mu_doc_name(one));

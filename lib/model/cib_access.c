@@ -75,7 +75,7 @@ holder_add(struct mu_cib_access *access, const struct mu_doc_element *holder)
 }
 
 static struct mu_doc_path
-selected(const struct mu_cib_access *access, const struct mu_doc *doc,
+xpath_select(const struct mu_cib_access *access, const struct mu_doc *doc,
          const struct permission *permission)
 {
     struct mu_doc_path found;
@@ -90,7 +90,7 @@ marks_set(struct mu_cib_access *access, const struct mu_doc *doc)
 {
     for (size_t i = 0; i < access->permissions.count; i++) {
         const struct permission *permission = &access->permissions.items[i];
-        struct mu_doc_path found = selected(access, doc, permission);
+        struct mu_doc_path found = xpath_select(access, doc, permission);
 
         for (size_t k = 0; k < found.count; k++) {
             *mu_map_at(&access->marks, (uintptr_t)found.items[k]) |=
@@ -195,7 +195,7 @@ mu_cib_access_filter(const struct mu_cib_access *access)
         struct mu_doc_path found = {.count = 0};
 
         if (own.permissions.items[i].mark == MARK_DENY) {
-            found = selected(&own, copy, &own.permissions.items[i]);
+            found = xpath_select(&own, copy, &own.permissions.items[i]);
         }
         for (size_t k = 0; k < found.count; k++) {
             struct mu_doc_element *one = mu_doc_edit(copy, found.items[k]);
@@ -220,7 +220,7 @@ is_writable(unsigned marks, bool is_parent_writable)
 
 /* Anybody may create an element that has only an id, except among the ACLs. */
 static bool
-is_scaffolding(const struct mu_doc_element *element)
+is_plain_container(const struct mu_doc_element *element)
 {
     unsigned count = mu_doc_attributes_count(element);
 
@@ -251,20 +251,20 @@ is_allowed(const struct mu_cib_access *access,
     }
     if (before ? !mu_doc_match_attributes(before, after) &&
                      !(access->is_replacement ? own.after : own.before)
-               : !is_scaffolding(after) && !own.after) {
+               : !is_plain_container(after) && !own.after) {
         return false;
     }
     for (const struct mu_doc_element *one = before ? mu_doc_first(before)
                                                    : NULL;
          one; one = mu_doc_next(one)) {
-        if (!mu_doc_match_twin(after, one) &&
+        if (!mu_doc_match_counterpart(after, one) &&
             !is_allowed(access, one, NULL, own)) {
             return false;
         }
     }
     for (const struct mu_doc_element *one = mu_doc_first(after); one;
          one = mu_doc_next(one)) {
-        if (!is_allowed(access, before ? mu_doc_match_twin(before, one) : NULL,
+        if (!is_allowed(access, before ? mu_doc_match_counterpart(before, one) : NULL,
                         one, own)) {
             return false;
         }

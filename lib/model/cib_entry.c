@@ -299,7 +299,7 @@ mu_cib_entry_is_equal(const struct mu_cib_entry *a, const struct mu_cib_entry *b
 /* Adds 'element' to 'digest', unless nothing of it remains. The parser limits the depth. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
-rest_add(const struct mu_doc_element *element, const struct mu_map *skipped, bool counts_nodes,
+remainder_add(const struct mu_doc_element *element, const struct mu_map *skipped, bool counts_nodes,
          struct mu_digest *digest)
 {
     const struct mu_digest none = {0};
@@ -309,7 +309,7 @@ rest_add(const struct mu_doc_element *element, const struct mu_map *skipped, boo
         return;
     }
     for (const struct mu_doc_element *one = mu_doc_first(element); one; one = mu_doc_next(one)) {
-        rest_add(one, skipped, counts_nodes, &inner);
+        remainder_add(one, skipped, counts_nodes, &inner);
     }
     if (mu_digest_is_equal(inner, none) &&
         ((is_set(element) && !mu_doc_get(element, "id-ref")) ||
@@ -321,7 +321,7 @@ rest_add(const struct mu_doc_element *element, const struct mu_map *skipped, boo
 }
 
 static struct mu_digest
-rest_digest(const struct mu_cib_entries *entries, const struct mu_map *ignored, bool counts_nodes)
+remainder_digest(const struct mu_cib_entries *entries, const struct mu_map *ignored, bool counts_nodes)
 {
     struct mu_digest digest = {0};
     struct mu_map skipped;
@@ -334,7 +334,7 @@ rest_digest(const struct mu_cib_entries *entries, const struct mu_map *ignored, 
         }
     }
     if (entries->configuration) {
-        rest_add(entries->configuration, &skipped, counts_nodes, &digest);
+        remainder_add(entries->configuration, &skipped, counts_nodes, &digest);
     }
     return digest;
 }
@@ -343,8 +343,8 @@ bool
 mu_cib_entry_is_rest_equal(const struct mu_cib_entries *a, const struct mu_cib_entries *b,
                            const struct mu_map *ignored, bool counts_nodes)
 {
-    return mu_digest_is_equal(rest_digest(a, ignored, counts_nodes),
-                              rest_digest(b, ignored, counts_nodes));
+    return mu_digest_is_equal(remainder_digest(a, ignored, counts_nodes),
+                              remainder_digest(b, ignored, counts_nodes));
 }
 
 bool

@@ -112,7 +112,7 @@ section_get(const struct work *work, bool may_create)
 }
 
 static bool
-is_called(const struct mu_doc_element *element, const char *name)
+has_name(const struct mu_doc_element *element, const char *name)
 {
     return name && mu_text_casecmp(mu_doc_name(element), name) == 0;
 }
@@ -123,7 +123,7 @@ is_match(const struct mu_doc_element *element,
 {
     const char *id = mu_doc_get(pattern, "id");
 
-    if (!is_called(element, mu_doc_name(pattern)) ||
+    if (!has_name(element, mu_doc_name(pattern)) ||
         (id && !mu_text_equal_or_null(id, mu_doc_get(element, "id")))) {
         return false;
     }
@@ -154,7 +154,7 @@ match_find(const struct mu_doc_element *top,
 }
 
 const struct mu_doc_element *
-mu_cib_request_victim(const struct mu_doc_element *top,
+mu_cib_request_find_to_delete(const struct mu_doc_element *top,
                       const struct mu_doc_element *pattern)
 {
     return match_find(top, pattern, true);
@@ -284,7 +284,7 @@ create(struct work *work)
         return modify(work);
     }
     section = section_get(work, is_live);
-    is_section = is_called(work->input, work->scope);
+    is_section = has_name(work->input, work->scope);
     for (const struct mu_doc_element *one =
              is_section ? mu_doc_first(work->input) : work->input;
          one; one = is_section ? mu_doc_next(one) : NULL) {
@@ -340,7 +340,7 @@ replace(struct work *work)
     if (mu_doc_is(work->input, "cib")) {
         return replace_whole(work);
     }
-    if (is_called(work->input, work->scope)) {
+    if (has_name(work->input, work->scope)) {
         work->scope = NULL;
     }
     found = match_find(section_get(work, false), work->input, false);
@@ -361,12 +361,12 @@ static int
 delete_matches(const struct work *work)
 {
     const struct mu_doc_element *top = section_get(work, false);
-    bool is_section = is_called(work->input, work->scope);
+    bool is_section = has_name(work->input, work->scope);
 
     for (const struct mu_doc_element *one =
              is_section ? mu_doc_first(work->input) : work->input;
          one; one = is_section ? mu_doc_next(one) : NULL) {
-        const struct mu_doc_element *found = mu_cib_request_victim(top, one);
+        const struct mu_doc_element *found = mu_cib_request_find_to_delete(top, one);
 
         if (found) {
             mu_doc_remove(mu_doc_edit(work->doc, found));

@@ -50,7 +50,7 @@ const struct mu_doc_element *mu_cib_request_section(const struct mu_doc *doc,
 /* Returns the element of the CIB in or below 'top' that 'pattern' would delete.
  */
 const struct mu_doc_element *
-mu_cib_request_victim(const struct mu_doc_element *top,
+mu_cib_request_find_to_delete(const struct mu_doc_element *top,
                       const struct mu_doc_element *pattern);
 
 /* Compares the version of 'cib' with the one that 'patch' was made for. 0,

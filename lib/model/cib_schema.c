@@ -115,7 +115,7 @@ slice_take(struct slice *rest, char separator)
 
 /* Tells whether 'word' is 'text' and exists in the version being checked. */
 static bool
-word_is(const struct check *check, struct slice word, const char *text)
+token_equals(const struct check *check, struct slice word, const char *text)
 {
     size_t length = strlen(text);
     int limit = 0;
@@ -146,28 +146,28 @@ type_allows(struct check *check, struct slice type, const char *value,
             const struct mu_doc_element *element)
 {
     const char *digits = value + (*value == '+' || *value == '-');
-    bool is_reference = word_is(check, type, "%REF");
+    bool is_reference = token_equals(check, type, "%REF");
 
-    if (is_reference || word_is(check, type, "%ID")) {
+    if (is_reference || token_equals(check, type, "%ID")) {
         *mu_vec_add(check->arena, &check->uses) =
             (struct use){element, value, is_reference};
         return mu_text_is_id(value);
     }
-    if (word_is(check, type, "%BOOL")) {
+    if (token_equals(check, type, "%BOOL")) {
         return mu_names_is_among(value, "true false 1 0");
     }
-    if (word_is(check, type, "%RANGE")) {
+    if (token_equals(check, type, "%RANGE")) {
         return consists_of(value, DIGITS "-");
     }
-    if (word_is(check, type, "%DEVICES")) {
+    if (token_equals(check, type, "%DEVICES")) {
         return consists_of(value, LETTERS DIGITS "_.-,") && *value != ',' &&
                !strstr(value, ",,") && value[strlen(value) - 1] != ',';
     }
-    if (word_is(check, type, "%POSITIVE") && consists_of(digits, "0")) {
+    if (token_equals(check, type, "%POSITIVE") && consists_of(digits, "0")) {
         return false;
     }
     return consists_of(digits, DIGITS) &&
-           (*value != '-' || word_is(check, type, "%INT"));
+           (*value != '-' || token_equals(check, type, "%INT"));
 }
 
 static bool
@@ -180,7 +180,7 @@ value_fits(struct check *check, struct slice values, const char *value,
         struct slice one = slice_take(&values, ',');
 
         fits = *one.text == '%' ? type_allows(check, one, value, element)
-                                : word_is(check, one, value);
+                                : token_equals(check, one, value);
     }
     return fits;
 }
@@ -192,7 +192,7 @@ attributes_count(struct check *check, struct slice alternative,
     struct slice name = slice_take(&alternative, '=');
 
     for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
-        if (word_is(check, name, mu_doc_attribute_name(element, i))) {
+        if (token_equals(check, name, mu_doc_attribute_name(element, i))) {
             return value_fits(check, alternative,
                               mu_doc_attribute_value(element, i), element);
         }
@@ -207,7 +207,7 @@ children_count(struct check *check, struct slice alternative,
     unsigned count = 0;
 
     MU_DOC_FOREACH (child, element) {
-        count += word_is(check, alternative, mu_doc_name(child));
+        count += token_equals(check, alternative, mu_doc_name(child));
     }
     return count;
 }

@@ -189,7 +189,7 @@ option_check(struct mu_config_reader *reader,
     const char *name = mu_doc_get(nvpair, "name");
 
     if (name && mu_lease_is_property(name)) {
-        return; /* See mu_lease_judge_change(). */
+        return; /* See mu_lease_validate_change(). */
     }
     value_check(reader, nvpair,
                 name ? mu_option_find(MU_SCOPE_CLUSTER, name) : NULL);

@@ -255,7 +255,7 @@ id_check(struct mu_config_reader *reader, const struct mu_doc_element *element,
     struct mu_typography found;
 
     for (const char *at = id; *at; at++) {
-        if ((unsigned char)*at >= 0x80 && mu_typography_look(at, strlen(at), &found)) {
+        if ((unsigned char)*at >= 0x80 && mu_typography_detect(at, strlen(at), &found)) {
             mu_config_reader_reject(reader, element, -EBADMSG,
                                     "the id \"%s\" contains %s (U+%04X); "
                                     "remove it",

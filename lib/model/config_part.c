@@ -107,7 +107,7 @@ is_self_contained(const struct mu_config_resource *resource)
 /* Tells whether others see the same resource in both, which is 'first' places
  * further in 'config'. */
 static bool
-is_same_place(const struct mu_config_resource *former,
+is_same_resource(const struct mu_config_resource *former,
               const struct mu_config_resource *resource, uint32_t first)
 {
     uint32_t parent = resource->parent == MU_CONFIG_NONE
@@ -125,7 +125,7 @@ is_same_place(const struct mu_config_resource *former,
 
 /* Finds the place of what was read of a part that has 'count' objects. */
 static bool
-place_find(const struct mu_config *config, const struct mu_config *part,
+position_find(const struct mu_config *config, const struct mu_config *part,
            uint32_t count, uint32_t *ret_first)
 {
     uint32_t first =
@@ -138,7 +138,7 @@ place_find(const struct mu_config *config, const struct mu_config *part,
         return false;
     }
     for (uint32_t i = 0; i < part->resources_count; i++) {
-        if (!is_same_place(&config->resources[first + i], &part->resources[i],
+        if (!is_same_resource(&config->resources[first + i], &part->resources[i],
                            first)) {
             return false;
         }
@@ -149,14 +149,14 @@ place_find(const struct mu_config *config, const struct mu_config *part,
 }
 
 static bool
-part_judge(struct mu_arena *arena, const struct mu_config *config,
+part_validate(struct mu_arena *arena, const struct mu_config *config,
            const struct mu_doc *doc, uint32_t *ret_first)
 {
     const struct mu_config *part;
 
     return mu_config_read(arena, doc, MU_CONFIG_STRICT, &part, NULL) == 0 &&
            part->warnings_count == 0 && !part->has_references &&
-           place_find(config, part, objects_count(doc), ret_first);
+           position_find(config, part, objects_count(doc), ret_first);
 }
 
 bool
@@ -184,7 +184,7 @@ mu_config_part_find(struct mu_arena *arena, const struct mu_config *config,
                mu_doc_parse(part, &doc, NULL) == 0 &&
                mu_doc_is(mu_doc_root(doc), "configuration") &&
                objects_count(old_doc) == objects_count(doc) &&
-               part_judge(arena, config, doc, &ret_part->first) &&
+               part_validate(arena, config, doc, &ret_part->first) &&
                !has_mentioned(arena, doc, old_doc, before) &&
                !has_mentioned(arena, old_doc, doc, after);
     ret_part->xml = part;

@@ -6,7 +6,7 @@
 #include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
-#include "model/ability.h"
+#include "model/fence_caps.h"
 #include "model/names.h"
 #include "model/option.h"
 
@@ -201,7 +201,7 @@ mu_device_judge(struct mu_arena *arena, const char *name, const char *value)
 
     if ((strcmp(name, "pcmk_reboot_action") == 0 ||
          strcmp(name, "pcmk_off_action") == 0 || strcmp(name, "action") == 0) &&
-        mu_ability_is_harmless(value)) {
+        mu_fence_caps_is_harmless_action(value)) {
         return "would not fence the node; remove this parameter, or specify an "
                "action that fences the node";
     }

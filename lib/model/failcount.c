@@ -55,7 +55,7 @@ mu_failcount_read(const char *name, struct mu_failcount_key *ret_key)
 }
 
 static bool
-is_text(const char *text, size_t length, const char *wanted)
+text_equals(const char *text, size_t length, const char *wanted)
 {
     return strlen(wanted) == length && memcmp(text, wanted, length) == 0;
 }
@@ -65,8 +65,8 @@ mu_failcount_is_of(const struct mu_failcount_key *key,
                    const struct mu_op *op)
 {
     return key->op &&
-           is_text(key->resource, key->resource_length, op->resource) &&
-           (!op->name || is_text(key->op, key->op_length, op->name)) &&
+           text_equals(key->resource, key->resource_length, op->resource) &&
+           (!op->name || text_equals(key->op, key->op_length, op->name)) &&
            (op->interval_ms < 0 || op->interval_ms == key->interval_ms);
 }
 

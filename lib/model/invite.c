@@ -9,7 +9,7 @@ static const char letters[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /* Odd weights: no single letter can change without the sum. */
 static unsigned
-sum_of(const unsigned char values[MU_INVITE_RANDOM_SIZE])
+checksum_of(const unsigned char values[MU_INVITE_RANDOM_SIZE])
 {
     unsigned sum = 0;
 
@@ -33,7 +33,7 @@ mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE],
             ret_code[at++] = '-';
         }
     }
-    ret_code[at++] = letters[sum_of(values)];
+    ret_code[at++] = letters[checksum_of(values)];
     ret_code[at] = '\0';
 }
 
@@ -73,7 +73,7 @@ mu_invite_read(const char *text, char ret_code[MU_INVITE_SIZE])
         values[count++] = (unsigned char)value;
     }
     if (count != sizeof(values) ||
-        values[MU_INVITE_RANDOM_SIZE] != sum_of(values)) {
+        values[MU_INVITE_RANDOM_SIZE] != checksum_of(values)) {
         return -EINVAL;
     }
     mu_invite_write(values, ret_code);

@@ -119,7 +119,7 @@ mu_lease_is_property(const char *name)
 }
 
 const char *
-mu_lease_judge_property(struct mu_arena *arena, const char *name, const char *value)
+mu_lease_validate_property(struct mu_arena *arena, const char *name, const char *value)
 {
     const struct mu_option *option = mu_option_find(MU_SCOPE_CLUSTER, name);
     struct mu_witness_address address;
@@ -144,7 +144,7 @@ mu_lease_judge_property(struct mu_arena *arena, const char *name, const char *va
 }
 
 const char *
-mu_lease_judge_change(struct mu_arena *arena, const struct mu_config *config,
+mu_lease_validate_change(struct mu_arena *arena, const struct mu_config *config,
                       const struct mu_config *former)
 {
     for (uint32_t i = 0; i < config->properties.count; i++) {
@@ -153,7 +153,7 @@ mu_lease_judge_change(struct mu_arena *arena, const struct mu_config *config,
         for (uint32_t k = 0; k < block->pairs_count; k++) {
             const struct mu_pair *pair = &block->pairs[k];
             const char *fault =
-                pair->value ? mu_lease_judge_property(arena, pair->name, pair->value) : NULL;
+                pair->value ? mu_lease_validate_property(arena, pair->name, pair->value) : NULL;
 
             if (fault &&
                 !(former &&
@@ -166,7 +166,7 @@ mu_lease_judge_change(struct mu_arena *arena, const struct mu_config *config,
 }
 
 bool
-mu_lease_knows(struct mu_arena *arena, const struct mu_params_context *context,
+mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_context *context,
                const char *target, uint32_t *ret_device)
 {
     const struct mu_lease_policy policy =
@@ -211,7 +211,7 @@ mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context *con
         bool is_builtin = mu_lease_is_named(context->config, level->devices[i]) &&
                           (index == MU_CONFIG_NONE || !mu_lease_is_device(context->config, index));
 
-        if (is_builtin ? !mu_lease_knows(arena, context, target, &index)
+        if (is_builtin ? !mu_lease_allows_target(arena, context, target, &index)
                        : !mu_device_level_works(arena, context, &one, target)) {
             return false;
         }
@@ -226,7 +226,7 @@ mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context)
     const struct mu_config_level *first = mu_device_topology_find(context);
     uint32_t device;
 
-    if (!mu_lease_knows(arena, context, context->node->name, &device)) {
+    if (!mu_lease_allows_target(arena, context, context->node->name, &device)) {
         return false;
     }
     for (uint32_t i = 0; first && i < config->levels_count; i++) {

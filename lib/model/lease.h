@@ -54,11 +54,11 @@ bool mu_lease_is_property(const char *name);
 
 /* Returns what is wrong with 'value' of the property 'name', as the end of a sentence that
  * begins with the value. Null if it is valid, or no self-fencing property. */
-const char *mu_lease_judge_property(struct mu_arena *arena, const char *name, const char *value);
+const char *mu_lease_validate_property(struct mu_arena *arena, const char *name, const char *value);
 
 /* Returns a message about the first such value in 'config' that 'former', which can be null,
  * does not have too; or null. */
-const char *mu_lease_judge_change(struct mu_arena *arena, const struct mu_config *config,
+const char *mu_lease_validate_change(struct mu_arena *arena, const struct mu_config *config,
                                   const struct mu_config *former);
 
 /* Tells whether resource 'index' stands for the lease step: fence_watchdog, fence_sbd or
@@ -82,7 +82,7 @@ uint32_t mu_lease_list_disks(struct mu_arena *arena, const struct mu_params_cont
 /* Tells whether self-fencing is on and no pcmk_host_list excludes 'target', whatever the
  * topology says. '*ret_device' is the lease device that is responsible, or MU_CONFIG_NONE.
  * Of the context, the node and the resource do not count. */
-bool mu_lease_knows(struct mu_arena *arena, const struct mu_params_context *context,
+bool mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_context *context,
                     const char *target, uint32_t *ret_device);
 
 /* Tells whether 'name', a device of a topology level, stands for the lease step. */

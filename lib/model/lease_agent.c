@@ -92,7 +92,7 @@ mu_lease_agent_describe(struct mu_arena *arena, const char *type)
 }
 
 const char *
-mu_lease_agent_judge(const char *name, const char *value)
+mu_lease_agent_validate(const char *name, const char *value)
 {
     const char *suffix = strrchr(name, '_');
 

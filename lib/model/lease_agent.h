@@ -15,6 +15,6 @@ char *mu_lease_agent_describe(struct mu_arena *arena, const char *type);
 
 /* Returns why the parameter 'name' with 'value' has no effect on self-fencing, and what to do
  * instead. Null if it is obeyed, or unknown. */
-const char *mu_lease_agent_judge(const char *name, const char *value);
+const char *mu_lease_agent_validate(const char *name, const char *value);
 
 #endif /* MU_MODEL_LEASE_AGENT_H */

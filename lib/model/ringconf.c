@@ -181,7 +181,7 @@ mu_ringconf_read(struct mu_arena *arena, const char *text,
         .cluster_name = "",
         .nodes =
             mu_arena_new(arena, struct mu_ringconf_node, lines.count + 1),
-        .pace.step_ms = MU_PACE_STEP_MS,
+        .pace.step_ms = MU_TOKEN_PROFILE_STEP_MS,
     };
     for (size_t i = 0; i < lines.count; i++) {
         const struct line *line = &lines.items[i];
@@ -255,7 +255,7 @@ mu_ringconf_links_count(const struct mu_ringconf *conf)
 }
 
 static bool
-is_word(const char *text)
+is_valid_name(const char *text)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:";
@@ -267,7 +267,7 @@ is_word(const char *text)
 int
 mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err)
 {
-    if (!node->name || !is_word(node->name) || strchr(node->name, ':')) {
+    if (!node->name || !is_valid_name(node->name) || strchr(node->name, ':')) {
         mu_errbuf_set(err,
                       "invalid node name \"%s\": expected letters, "
                       "digits, dots and dashes",
@@ -279,12 +279,12 @@ mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err)
                       node->name);
         return -EINVAL;
     }
-    if (node->votes && !is_word(node->votes)) {
+    if (node->votes && !is_valid_name(node->votes)) {
         mu_errbuf_set(err, "invalid quorum_votes for node \"%s\"", node->name);
         return -EINVAL;
     }
     for (uint32_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
-        if (node->addresses[i] && !is_word(node->addresses[i])) {
+        if (node->addresses[i] && !is_valid_name(node->addresses[i])) {
             mu_errbuf_set(err, "invalid address \"%s\"", node->addresses[i]);
             return -EINVAL;
         }
@@ -380,7 +380,7 @@ mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf,
                                     "    allow_knet_handle_fallback: yes\n"
                                     "}\n");
     }
-    return mu_ringconf_set_pace(arena, buffer.data, &conf->pace);
+    return mu_ringconf_set_token_profile(arena, buffer.data, &conf->pace);
 }
 
 static void
@@ -484,7 +484,7 @@ key_get(const struct lines *lines, const char *section, const char *key)
 }
 
 static bool
-is_on(const struct lines *lines, const char *quorum_option)
+is_key_enabled(const struct lines *lines, const char *quorum_option)
 {
     const char *value = key_get(lines, "quorum", quorum_option);
 
@@ -492,10 +492,10 @@ is_on(const struct lines *lines, const char *quorum_option)
 }
 
 static bool
-is_off(const struct lines *lines, const char *quorum_option)
+is_key_disabled(const struct lines *lines, const char *quorum_option)
 {
     return key_get(lines, "quorum", quorum_option) &&
-           !is_on(lines, quorum_option);
+           !is_key_enabled(lines, quorum_option);
 }
 
 /* The vote settings of the file. */
@@ -552,7 +552,7 @@ device_votes(const struct votes *votes)
 /* Returns the device's votes. Under lms they let the last node keep the quorum,
  * so they follow the nodes' votes, unless the user chose another number. */
 static uint32_t
-device_votes_fit(struct mu_arena *arena, const struct lines *lines,
+device_votes_adjust(struct mu_arena *arena, const struct lines *lines,
                  const struct votes *before, const struct votes *after,
                  struct edit *edit)
 {
@@ -604,15 +604,15 @@ tie_breakers_drop(struct mu_arena *arena, const struct lines *lines,
  * auto_tie_breaker. Without it, it turns the tie breaker off, or, with
  * last_man_standing, ignores the reload and does not start again. */
 static int
-tie_breaker_fit(struct mu_arena *arena, const struct lines *lines,
+tie_breaker_adjust(struct mu_arena *arena, const struct lines *lines,
                 const struct votes *after, struct edit *edit,
                 struct mu_errbuf *err)
 {
-    if (!is_on(lines, "auto_tie_breaker") || after->of_nodes % 2 == 0 ||
-        is_on(lines, "wait_for_all")) {
+    if (!is_key_enabled(lines, "auto_tie_breaker") || after->of_nodes % 2 == 0 ||
+        is_key_enabled(lines, "wait_for_all")) {
         return 0;
     }
-    if (is_on(lines, "last_man_standing") || is_off(lines, "wait_for_all")) {
+    if (is_key_enabled(lines, "last_man_standing") || is_key_disabled(lines, "wait_for_all")) {
         mu_errbuf_set(err, "auto_tie_breaker with an odd number of votes "
                            "requires wait_for_all; set \"wait_for_all: 1\" in "
                            "corosync.conf on all nodes and restart Corosync");
@@ -642,7 +642,7 @@ version_raise(struct mu_arena *arena, const struct lines *lines,
 /* Sets '*ret_text' to 'text', whose nodelist was that of 'old', with a quorum
  * that fits. */
 static int
-quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text,
+quorum_adjust(struct mu_arena *arena, const struct lines *old, const char *text,
            char **ret_text, struct mu_errbuf *err)
 {
     struct lines lines = lines_read(arena, text);
@@ -650,7 +650,7 @@ quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text,
     struct votes after = votes_read(&lines);
     struct edit edit = {0};
     bool is_two = after.nodes_count == 2 && after.of_nodes == 2 &&
-                  !after.has_device && !is_on(&lines, "auto_tie_breaker");
+                  !after.has_device && !is_key_enabled(&lines, "auto_tie_breaker");
     uint32_t total;
 
     if (after.of_nodes == 0) {
@@ -659,11 +659,11 @@ quorum_fit(struct mu_arena *arena, const struct lines *old, const char *text,
                       "quorum_votes for a remaining node in corosync.conf");
         return -ENOTSUP;
     }
-    if (tie_breaker_fit(arena, &lines, &after, &edit, err)) {
+    if (tie_breaker_adjust(arena, &lines, &after, &edit, err)) {
         return -ENOTSUP;
     }
     total = after.of_nodes +
-            device_votes_fit(arena, &lines, &before, &after, &edit);
+            device_votes_adjust(arena, &lines, &before, &after, &edit);
     if (key_get(&lines, "quorum", "expected_votes")) {
         /* With a device, Corosync refuses the key unless the device's votes are
          * given and the nodes have two. Without the key it counts by itself. */
@@ -725,12 +725,12 @@ mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
     if (expected && number_of(expected) > total) {
         total = number_of(expected);
     }
-    if (is_on(&lines, "auto_tie_breaker")) {
+    if (is_key_enabled(&lines, "auto_tie_breaker")) {
         return 2 * left > total ||
                (2 * left == total && !is_tie_breaker(&lines, &conf, node));
     }
     return 2 * left > total ||
-           (is_on(&lines, "two_node") && votes.nodes_count == 2);
+           (is_key_enabled(&lines, "two_node") && votes.nodes_count == 2);
 }
 
 const char *
@@ -749,17 +749,17 @@ mu_ringconf_warning(struct mu_arena *arena, const char *text)
             "corosync-qdevice(8)",
             votes.nodes_count);
     }
-    if (is_on(&lines, "two_node") && is_off(&lines, "wait_for_all")) {
+    if (is_key_enabled(&lines, "two_node") && is_key_disabled(&lines, "wait_for_all")) {
         return "with two_node and \"wait_for_all: 0\", a node that boots "
                "without a network link fences the healthy node; remove "
                "\"wait_for_all: 0\" from corosync.conf on both nodes";
     }
-    if (is_on(&lines, "auto_tie_breaker")) {
+    if (is_key_enabled(&lines, "auto_tie_breaker")) {
         return "Corosync reads auto_tie_breaker_node and wait_for_all only at "
                "startup; if they have changed, restart Corosync on all nodes";
     }
-    if (is_on(&lines, "expected_votes_tracking") ||
-        is_on(&lines, "allow_downscale")) {
+    if (is_key_enabled(&lines, "expected_votes_tracking") ||
+        is_key_enabled(&lines, "allow_downscale")) {
         return "Corosync does not lower the expected votes automatically; "
                "after you remove a node, lower them with \"corosync-quorumtool "
                "-e VOTES\"";
@@ -782,7 +782,7 @@ has_same_address(const struct mu_ringconf_node *a,
 
 /* Whether something of 'node' belongs to another one. */
 static int
-taken_check(const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
+duplicate_node_check(const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
             struct mu_errbuf *err)
 {
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
@@ -822,7 +822,7 @@ mu_ringconf_add(struct mu_arena *arena, const char *text,
 
     mu_ringconf_read(arena, text, &conf);
     if (!error) {
-        error = taken_check(&conf, node, err);
+        error = duplicate_node_check(&conf, node, err);
     }
     for (size_t i = 0; i < lines.count && !end; i++) {
         const struct line *line = &lines.items[i];
@@ -846,7 +846,7 @@ mu_ringconf_add(struct mu_arena *arena, const char *text,
     mu_text_buffer_init(&buffer, arena);
     node_write(&buffer, node, indent, step, lines.newline);
     edit_add(&edit, end->begin, 0, buffer.data);
-    return quorum_fit(arena, &lines, edit_apply(arena, text, &edit), ret_text,
+    return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit), ret_text,
                       err);
 }
 
@@ -880,7 +880,7 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
             edit_add(&edit, begin->begin, line->end - begin->begin, "");
             tie_breakers_drop(arena, &lines, conf.nodes[position - 1].id,
                               &edit);
-            return quorum_fit(arena, &lines, edit_apply(arena, text, &edit),
+            return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit),
                               ret_text, err);
         }
     }
@@ -889,8 +889,8 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
 }
 
 char *
-mu_ringconf_set_pace(struct mu_arena *arena, const char *text,
-                     const struct mu_pace *pace)
+mu_ringconf_set_token_profile(struct mu_arena *arena, const char *text,
+                     const struct mu_token_profile *profile)
 {
     struct lines lines = lines_read(arena, text);
     struct edit edit = {0};
@@ -901,21 +901,21 @@ mu_ringconf_set_pace(struct mu_arena *arena, const char *text,
         if (strncmp(line->key, chosen, strlen(chosen)) == 0) {
             edit_add(&edit, line->begin, line->end - line->begin, "");
         }
-        if (pace->name && line->is_closing && line->depth == 1 &&
+        if (profile->name && line->is_closing && line->depth == 1 &&
             strcmp(line->section, "totem") == 0) {
             edit_add(&edit, line->begin, 0,
-                     mu_text_make(arena, "    %s%s%s", chosen, pace->name,
+                     mu_text_make(arena, "    %s%s%s", chosen, profile->name,
                                   lines.newline));
         }
     }
-    if (pace->token_ms) {
+    if (profile->token_ms) {
         key_set(arena, &lines, "totem",
                 (const char *[]){"token",
-                                 mu_text_make(arena, "%u", pace->token_ms)},
+                                 mu_text_make(arena, "%u", profile->token_ms)},
                 &edit);
         key_set(arena, &lines, "totem",
                 (const char *[]){"token_coefficient",
-                                 mu_text_make(arena, "%u", pace->step_ms)},
+                                 mu_text_make(arena, "%u", profile->step_ms)},
                 &edit);
     }
     return edit_apply(arena, text, &edit);

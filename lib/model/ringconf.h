@@ -21,7 +21,7 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/errbuf.h"
-#include "model/pace.h"
+#include "model/token_profile.h"
 
 enum { MU_RINGCONF_LINKS_COUNT_MAX = 8 }; /* Corosync's own limit. */
 
@@ -41,7 +41,7 @@ struct mu_ringconf {
     uint32_t nodes_count;
     bool has_device;     /* A quorum device has a vote, too. */
     const char *device_host; /* The machine that it asks, or null. */
-    struct mu_pace pace; /* Of 'token' and what was chosen; see pace.h. */
+    struct mu_token_profile pace; /* Of 'token' and what was chosen; see pace.h. */
 };
 
 /* Reads 'text'; what it does not know is left out. */
@@ -91,8 +91,8 @@ bool mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
  * its nodelist has changed, or null. */
 const char *mu_ringconf_warning(struct mu_arena *arena, const char *text);
 
-/* Returns 'text' with the timeouts of 'pace'. */
-char *mu_ringconf_set_pace(struct mu_arena *arena, const char *text,
-                           const struct mu_pace *pace);
+/* Returns 'text' with the timeouts of 'profile'. */
+char *mu_ringconf_set_token_profile(struct mu_arena *arena, const char *text,
+                           const struct mu_token_profile *profile);
 
 #endif /* MU_MODEL_RINGCONF_H */

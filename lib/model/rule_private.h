@@ -125,6 +125,6 @@ void mu_rule_attribute_name(const struct mu_rule *rule,
 /* Returns what shows in 'rule' itself that cannot be meant, such as conditions
  * that exclude each other, as a sentence that may be on 'arena'; else null.
  * What is in its parts was asked of them. */
-const char *mu_rule_doubt(struct mu_arena *arena, const struct mu_rule *rule);
+const char *mu_rule_find_warning(struct mu_arena *arena, const struct mu_rule *rule);
 
 #endif /* MU_MODEL_RULE_PRIVATE_H */

@@ -325,7 +325,7 @@ rule_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     } else if (mu_doc_is(real, "op_expression")) {
         op_read(reader, real, rule);
     }
-    doubt = mu_rule_doubt(reader->scratch, rule);
+    doubt = mu_rule_find_warning(reader->scratch, rule);
     if (doubt) {
         mu_config_reader_warn(reader, real, "%s", doubt);
     }

@@ -64,7 +64,7 @@ mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values,
 
 /* Records a secret that can also appear alone. */
 static void
-remember(struct masker *masker, const char *from, const char *to)
+secret_record(struct masker *masker, const char *from, const char *to)
 {
     struct mu_arena *arena = masker->result.arena;
 
@@ -75,7 +75,7 @@ remember(struct masker *masker, const char *from, const char *to)
 }
 
 static void
-hide(struct masker *masker, const char *from, const char *to)
+secret_hide(struct masker *masker, const char *from, const char *to)
 {
     size_t length = (size_t)(to - from);
 
@@ -141,16 +141,16 @@ path_mask(struct masker *masker, const char *path, const char *end)
         equals = is_query ? memchr(from, '=', (size_t)(at - from)) : NULL;
         if (is_token(equals ? equals + 1 : from, at) ||
             (equals && mu_names_is_secret(from, (size_t)(equals - from)))) {
-            remember(masker, equals ? equals + 1 : from, at);
+            secret_record(masker, equals ? equals + 1 : from, at);
         } else if (!equals) {
             continue;
         }
         if (!is_whole) {
-            hide(masker, equals ? equals + 1 : from, at);
+            secret_hide(masker, equals ? equals + 1 : from, at);
         }
     }
     if (is_whole && path < end) {
-        hide(masker, path + 1, end);
+        secret_hide(masker, path + 1, end);
     }
 }
 
@@ -171,8 +171,8 @@ url_mask(struct masker *masker, const char *authority)
         host--;
     }
     if (host > authority) {
-        remember(masker, colon && colon < host ? colon + 1 : host - 1, host - 1);
-        hide(masker, authority, host - 1);
+        secret_record(masker, colon && colon < host ? colon + 1 : host - 1, host - 1);
+        secret_hide(masker, authority, host - 1);
     }
     path_mask(masker, stop_find(host, end, "/?#"), end);
     return end;
@@ -187,9 +187,9 @@ assignment_mask(struct masker *masker, const char *value)
     const char *from = value + (is_quoted ? 1 : 0);
     const char *end = from + strcspn(from, is_quoted ? quote : " \t\r\n\"'");
 
-    remember(masker, from, end);
-    remember(masker, from, from + strcspn(from, ",;& \t\r\n\"'"));
-    hide(masker, from, end);
+    secret_record(masker, from, end);
+    secret_record(masker, from, from + strcspn(from, ",;& \t\r\n\"'"));
+    secret_hide(masker, from, end);
     return end;
 }
 
@@ -253,7 +253,7 @@ mu_secret_mask_attribute(struct mu_arena *arena, const struct mu_doc_element *el
 
     mu_text_buffer_init(&masker.result, arena);
     if (name && mu_names_is_secret(name, strlen(name))) {
-        remember(&masker, value, value + strlen(value));
+        secret_record(&masker, value, value + strlen(value));
         return strcmp(value, MU_NAMES_HIDDEN) == 0 ? value : MU_NAMES_HIDDEN;
     }
     if (!strpbrk(value, ":= \t") || strcmp(attribute, "xpath") == 0) {
@@ -266,7 +266,7 @@ mu_secret_mask_attribute(struct mu_arena *arena, const struct mu_doc_element *el
     }
     if (masker.paths == MU_SECRET_URL_PATH && strstr(value, "://") &&
         mu_secret_mask(arena, value, masker.paths) != value) {
-        remember(&masker, value, value + strlen(value));
+        secret_record(&masker, value, value + strlen(value));
     }
     return text_mask(&masker, value);
 }

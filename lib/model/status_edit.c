@@ -33,7 +33,7 @@ mu_status_put_attribute(struct mu_arena *arena,
 }
 
 void
-mu_status_end_node(struct mu_status_node *node)
+mu_status_set_node_down(struct mu_status_node *node)
 {
     if (node->remote_state != MU_REMOTE_STATE_UNSET) {
         node->remote_state = MU_REMOTE_STATE_DOWN;
@@ -72,19 +72,19 @@ mu_status_mark(const struct mu_status_op *op)
     bool is_notice = !is_recurring && op->task == MU_OP_TASK_NOTIFY;
     bool is_reload = !is_recurring && op->task == MU_OP_TASK_RELOAD_AGENT;
     bool is_stopped = op->status == MU_OP_STATUS_DONE && op->rc == MU_RC_NOT_RUNNING;
-    bool has_looked = is_monitor && !is_recurring && op->status == MU_OP_STATUS_DONE &&
+    bool is_probe_result = is_monitor && !is_recurring && op->status == MU_OP_STATUS_DONE &&
                       (is_stopped || op->rc == MU_RC_OK || op->rc == MU_RC_PROMOTED);
     struct mu_status_mark mark = {.is_expected = is_expected(op)};
 
     mark.is_newest = !is_notice && !is_reload;
     mark.is_reload = is_reload && mark.is_expected;
-    mark.is_failure = !mark.is_expected && !is_notice && !has_looked;
+    mark.is_failure = !mark.is_expected && !is_notice && !is_probe_result;
     mark.may_stay_locked = is_monitor && is_stopped;
     return mark;
 }
 
 static bool
-is_like(const struct mu_status_op *op, const struct mu_status_op *like)
+is_same_op_kind(const struct mu_status_op *op, const struct mu_status_op *like)
 {
     if (op->is_failure || like->is_failure) {
         return op->is_failure && like->is_failure;
@@ -106,7 +106,7 @@ ops_without(struct mu_arena *arena, const struct mu_status_resource *resource,
 
     *ret_count = 0;
     for (uint32_t i = 0; i < resource->ops_count; i++) {
-        if (!is_like(&resource->ops[i], like)) {
+        if (!is_same_op_kind(&resource->ops[i], like)) {
             ops[(*ret_count)++] = resource->ops[i];
         }
     }
@@ -114,7 +114,7 @@ ops_without(struct mu_arena *arena, const struct mu_status_resource *resource,
 }
 
 void
-mu_status_forget_ops(struct mu_arena *arena, struct mu_status_resource *resource,
+mu_status_remove_ops(struct mu_arena *arena, struct mu_status_resource *resource,
                      const struct mu_status_op *like)
 {
     uint32_t count;
@@ -167,7 +167,7 @@ mu_status_get_ticket(struct mu_arena *arena, struct mu_status_ticket **tickets,
 }
 
 bool
-mu_status_treat_ticket(struct mu_status_ticket *ticket, const char *verb,
+mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb,
                        int64_t now_ms)
 {
     if (strcmp(verb, "grant") == 0) {

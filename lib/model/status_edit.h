@@ -22,7 +22,7 @@ struct mu_pair *mu_status_put_attribute(struct mu_arena *arena,
 
 /* 'node' is known to be down. Its attributes are gone; what is known of resources on
  * it is the caller's to forget. */
-void mu_status_end_node(struct mu_status_node *node);
+void mu_status_set_node_down(struct mu_status_node *node);
 
 /* What an operation that has ended leaves behind. */
 struct mu_status_mark {
@@ -39,7 +39,7 @@ struct mu_status_mark mu_status_mark(const struct mu_status_op *op);
 
 /* Forgets the like of 'like' in the history of 'resource': failures, or all without
  * an interval, or all with one; with a name only those of this name and interval. */
-void mu_status_forget_ops(struct mu_arena *arena, struct mu_status_resource *resource,
+void mu_status_remove_ops(struct mu_arena *arena, struct mu_status_resource *resource,
                           const struct mu_status_op *like);
 
 /* Puts 'op' into the history of 'resource', as the newest of its like. */
@@ -54,7 +54,7 @@ struct mu_status_ticket *mu_status_get_ticket(struct mu_arena *arena,
 
 /* Does what 'verb' says: grant, revoke, standby or activate. Returns false for
  * any other word. */
-bool mu_status_treat_ticket(struct mu_status_ticket *ticket, const char *verb,
+bool mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb,
                             int64_t now_ms);
 
 #endif /* MU_MODEL_STATUS_EDIT_H */

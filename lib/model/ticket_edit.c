@@ -86,7 +86,7 @@ line_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line,
         *value++ = '\0';
         return attribute_set(arena, ticket, &(struct mu_pair){line, value}, err);
     }
-    if (mu_status_treat_ticket(ticket, line, now_ms)) {
+    if (mu_status_change_ticket(ticket, line, now_ms)) {
         return 0;
     }
     mu_errbuf_set(err,
@@ -98,10 +98,10 @@ line_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line,
 
 int
 mu_ticket_edit(struct mu_arena *arena, struct mu_status_ticket *ticket,
-               const char *wish, int64_t now_ms, struct mu_errbuf *err)
+               const char *changes, int64_t now_ms, struct mu_errbuf *err)
 {
     struct mu_status_ticket edited = *ticket;
-    char *line = mu_arena_strdup(arena, wish);
+    char *line = mu_arena_strdup(arena, changes);
     char *next;
     int r = 0;
 

@@ -19,7 +19,7 @@
  * 0, or -EBADMSG with the ticket as it was. */
 MU_NODISCARD int mu_ticket_edit(struct mu_arena *arena,
                                 struct mu_status_ticket *ticket,
-                                const char *wish, int64_t now_ms,
+                                const char *changes, int64_t now_ms,
                                 struct mu_errbuf *err);
 
 /* Returns the value of the attribute 'name', or null. */

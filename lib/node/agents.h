@@ -122,7 +122,7 @@ int64_t mu_recurring_again_ms(const struct mu_params *params, int64_t interval_m
 
 /* no_primary.c: an instance is being notified; and whether a monitor is to run before its time
  * because of that. */
-void mu_no_primary_hear(struct mu_agents *agents, const struct mu_pending_op *notify);
+void mu_no_primary_on_notify(struct mu_agents *agents, const struct mu_pending_op *notify);
 bool mu_no_primary_is_due(const struct mu_core *core, const struct mu_agents *agents,
                           const struct mu_core_recurring *recurring);
 

@@ -104,7 +104,7 @@ terms_update(struct mu_core *core, const struct mu_lease_policy *policy)
 
     (void)mu_text_format(arming->policy.fault, sizeof(arming->policy.fault), "%s",
                          fault ? fault : "");
-    arming->policy.least_ms = mu_site_least_ms(site, policy);
+    arming->policy.least_ms = mu_site_min_fencing_ms(site, policy);
     if (mu_guard_terms_equal(terms, &order->terms) &&
         order->is_outage_default == is_outage_default &&
         order->is_start_clean == site->is_start_clean) {
@@ -210,7 +210,7 @@ is_forced(const struct mu_core *core)
 }
 
 static bool
-is_left_alone(const struct mu_core *core)
+has_left_unmanaged(const struct mu_core *core)
 {
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
 
@@ -220,7 +220,7 @@ is_left_alone(const struct mu_core *core)
 const char *
 mu_arming_find_exemption(const struct mu_core *core)
 {
-    if (is_left_alone(core)) {
+    if (has_left_unmanaged(core)) {
         return "musterd has stopped, and has left resources running";
     }
     if (mu_state_count_voters(&core->state) == 2 && others_count(core, true) == 0) {
@@ -290,7 +290,7 @@ mu_arming_needs_watchdog(const struct mu_core *core)
 }
 
 bool
-mu_arming_is_open(const struct mu_core *core)
+mu_arming_may_launch(const struct mu_core *core)
 {
     const struct mu_core_arming *arming = &core->arming;
     const struct mu_guard_report *report = arming->report;
@@ -304,7 +304,7 @@ bool
 mu_arming_admit(struct mu_core *core)
 {
     core->arming.work = MU_GUARD_WORK_SOME;
-    return mu_arming_is_open(core);
+    return mu_arming_may_launch(core);
 }
 
 /* After a lapse the node might have been fenced. Only a node that would know can say that it
@@ -457,7 +457,7 @@ order_update(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
     struct mu_guard_order *order = order_get(core);
-    bool has_policy = (mu_core_is_quorate(core) || is_left_alone(core)) &&
+    bool has_policy = (mu_core_is_quorate(core) || has_left_unmanaged(core)) &&
                       (arming->site || !arming->policy.is_on);
     bool is_wanted = has_policy && arming->policy.is_covered && order->terms.voters_count > 0 &&
                      !mu_arming_find_exemption(core);
@@ -518,7 +518,7 @@ void
 mu_arming_leave(struct mu_core *core)
 {
     if (core->arming.is_connected) {
-        core->arming.work = is_left_alone(core) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
+        core->arming.work = has_left_unmanaged(core) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
         order_send(core);
     }
 }

@@ -78,7 +78,7 @@ bool mu_arming_is_gated(const struct mu_core *core);
 /* Tells whether the guard uses the watchdog, or can be ordered to at any moment. */
 bool mu_arming_needs_watchdog(const struct mu_core *core);
 /* Tells whether work may be launched now. */
-bool mu_arming_is_open(const struct mu_core *core);
+bool mu_arming_may_launch(const struct mu_core *core);
 /* The same, and announces the work to the guard. A caller that is refused asks again later. */
 bool mu_arming_admit(struct mu_core *core);
 /* Tells whether the guard has reported that this node is bound. */

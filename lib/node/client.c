@@ -157,7 +157,7 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
     }
     /* Its client would give up before the deadline brings this answer. */
     if (event->type == MU_REQUEST_NODE_QUERY && core->membership.shows_stored && !core->membership.is_decided &&
-        core->now.ms - core->membership.ring_begun.ms > MU_VIEW_SILENCE_MS) {
+        core->now.ms - core->membership.ring_started.ms > MU_VIEW_SILENCE_MS) {
         mu_client_reply(core, event, -EPROTO, waiting_text);
         return;
     }

@@ -28,7 +28,7 @@ params_resolve(struct mu_core *core, struct mu_op op)
 }
 
 static void
-answer(struct mu_core *core, const struct mu_pending_op *pending, struct mu_op_result result,
+result_report(struct mu_core *core, const struct mu_pending_op *pending, struct mu_op_result result,
        const struct mu_params *params)
 {
     const struct mu_link_done done = {.result.restart_params = RESTART_PARAMS,
@@ -51,11 +51,11 @@ answer(struct mu_core *core, const struct mu_pending_op *pending, struct mu_op_r
 }
 
 static void
-answer_now(struct mu_core *core, const struct mu_pending_op *pending, struct mu_op_result result)
+result_report_now(struct mu_core *core, const struct mu_pending_op *pending, struct mu_op_result result)
 {
     const struct mu_params params = params_resolve(core, pending->op);
 
-    answer(core, pending, result, &params);
+    result_report(core, pending, result, &params);
 }
 
 static const char *
@@ -84,7 +84,7 @@ host_find(const struct mu_core *core, const struct mu_pending_op *pending,
         const struct mu_state_history *last = mu_evidence_find_last(
             state, state->nodes[i].id, state->config->resources[guest->container].id);
 
-        if (last && mu_evidence_hold(state, last) == MU_HOLD_YES) {
+        if (last && mu_evidence_get_activity(state, last) == MU_HOLD_YES) {
             return &state->nodes[i];
         }
     }
@@ -188,7 +188,7 @@ mu_connection_fail(struct mu_core *core, struct mu_core_link *link)
         return;
     }
     if (pending) {
-        answer_now(core, pending,
+        result_report_now(core, pending,
                    (struct mu_op_result){.end = link->cause == MU_LINK_CAUSE_SILENT
                                                     ? MU_OP_END_TIMEOUT
                                                     : MU_OP_END_EXITED,
@@ -216,10 +216,10 @@ mu_connection_succeed(struct mu_core *core, const struct mu_core_link *link)
         /* The link was made with other parameters: record some that differ, for a restart. */
         params.params = &(const struct mu_pair){.name = "addr", .value = link->params_digest};
         params.params_count = 1;
-        answer(core, pending, (struct mu_op_result){.rc = MU_RC_OK}, &params);
+        result_report(core, pending, (struct mu_op_result){.rc = MU_RC_OK}, &params);
         return;
     }
-    answer(core, pending, (struct mu_op_result){.exec_ms = core->now.ms - link->began.ms}, &params);
+    result_report(core, pending, (struct mu_op_result){.exec_ms = core->now.ms - link->began.ms}, &params);
 }
 
 /* A node with an operation in progress cannot be told that it is empty, and would reset itself
@@ -251,7 +251,7 @@ mu_connection_stop(struct mu_core *core, struct mu_core_link *link)
         (void)mu_links_send(core, link, &(struct mu_link_frame){.type = MU_LINK_BYE});
     }
     mu_links_remove(core, link);
-    answer_now(core, pending, (struct mu_op_result){.rc = MU_RC_OK});
+    result_report_now(core, pending, (struct mu_op_result){.rc = MU_RC_OK});
     return true;
 }
 
@@ -284,7 +284,7 @@ mu_connection_launch(struct mu_core *core, const struct mu_pending_op *pending)
         link->stop_op_id = pending->op_id;
         mu_links_wake(core, link);
     } else {
-        answer_now(core, pending,
+        result_report_now(core, pending,
                    (struct mu_op_result){.rc = pending->task == MU_TASK_MONITOR && is_absent
                                                    ? MU_RC_NOT_RUNNING
                                                    : MU_RC_OK});

@@ -151,7 +151,7 @@ is_torn(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     bool is_contested = core->membership.ring_contested.ms != 0 &&
-                        core->membership.ring_begun.ms - core->membership.ring_contested.ms < TORN_MS;
+                        core->membership.ring_started.ms - core->membership.ring_contested.ms < TORN_MS;
     uint32_t lost = 0;
 
     for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL); node;
@@ -215,9 +215,9 @@ merge_awaited(const struct mu_core *core)
         return mu_instant_after(core->now, rejoin_ms);
     }
     if (!is_harmful || !options->fencing_enabled) {
-        return core->membership.ring_begun;
+        return core->membership.ring_started;
     }
-    return state->is_quorate ? mu_instant_after(core->membership.ring_begun, MU_VIEW_MERGE_MS)
+    return state->is_quorate ? mu_instant_after(core->membership.ring_started, MU_VIEW_MERGE_MS)
                              : mu_view_quorum_awaited(core);
 }
 

@@ -355,7 +355,7 @@ mu_core_list_awaited(const struct mu_core *core, struct mu_arena *arena)
 {
     struct mu_text_buffer text;
 
-    if (core->phase != MU_CORE_GATHERING || core->membership.is_decided || !core->membership.is_waiting_told) {
+    if (core->phase != MU_CORE_GATHERING || core->membership.is_decided || !core->membership.is_waiting_logged) {
         return NULL;
     }
     mu_text_buffer_init(&text, arena);

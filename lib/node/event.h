@@ -154,7 +154,7 @@ struct mu_event_job {
  * does not ask for. */
 struct mu_event_job_end {
     uint64_t number; /* Of the run. */
-    enum mu_job_how how;
+    enum mu_job_end_cause how;
     int32_t rc;
     const char *text; /* Why it could not be begun, or null. */
 };

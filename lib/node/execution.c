@@ -230,7 +230,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     }
     mu_agents_start(core, agents, &run);
     if (flight->task == MU_TASK_NOTIFY) {
-        mu_no_primary_hear(agents, flight);
+        mu_no_primary_on_notify(agents, flight);
     }
     if (flight->op.interval_ms > 0 && !agents->link) {
         mu_param_cache_put(core, flight->op, flight->meta, flight->meta_count);

@@ -18,7 +18,7 @@ static const size_t arena_size_max = (size_t)1 << 30;
 /* Adds which devices would fence a node, and which nodes would run them. A new
  * daemon has no earlier answers, so its incarnation counts too. */
 static void
-ways_add(struct mu_text_buffer *text, const struct mu_state *state,
+fence_methods_add(struct mu_text_buffer *text, const struct mu_state *state,
          const struct mu_state_node *node)
 {
     const struct mu_fence_way *ways;
@@ -62,7 +62,7 @@ devices_digest(const struct mu_state *state)
     mu_arena_init(&arena, arena_size_max);
     mu_text_buffer_init(&text, &arena);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        ways_add(&text, state, &state->nodes[i]);
+        fence_methods_add(&text, state, &state->nodes[i]);
     }
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
         if (state->config->resources[i].agent_class == MU_AGENT_FENCE) {
@@ -85,7 +85,7 @@ mu_fence_schedule_is_active(const struct mu_core *core)
 }
 
 struct mu_instant
-mu_fence_schedule_soon(const struct mu_fence_schedule *schedule,
+mu_fence_schedule_due_after_change(const struct mu_fence_schedule *schedule,
                        struct mu_instant now)
 {
     return mu_instant_after(now, schedule->has_fault ? FAULT_CALM_MS : CALM_MS);
@@ -102,7 +102,7 @@ mu_fence_schedule_step(struct mu_fence_schedule *schedule,
 
     if (!is_idle) {
         return (struct mu_fence_schedule_step){
-            .next = mu_fence_schedule_soon(schedule, now)};
+            .next = mu_fence_schedule_due_after_change(schedule, now)};
     }
     devices = devices_digest(state);
     is_due = schedule->checked.ms == INT64_MAX ||

@@ -35,7 +35,7 @@ mu_fence_schedule_step(struct mu_fence_schedule *schedule,
 
 /* Returns when a step is due at the latest, after a change of the state at 'now'. */
 struct mu_instant
-mu_fence_schedule_soon(const struct mu_fence_schedule *schedule,
+mu_fence_schedule_due_after_change(const struct mu_fence_schedule *schedule,
                        struct mu_instant now);
 
 #endif /* MU_NODE_FENCE_SCHEDULE_H */

@@ -161,7 +161,7 @@ stop_all(struct mu_core *core)
 /* Tells whether this node must be fenced, say because a stop failed, and no node can do
  * it: there is no quorum, or no device has worked. */
 static bool
-is_out_of_reach(struct mu_core *core)
+is_unfenceable(struct mu_core *core)
 {
     const struct mu_state_fence *fence = mu_state_find_fence(&core->state, core->node_id);
 
@@ -204,13 +204,13 @@ mu_fenced_consider(struct mu_core *core)
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
     struct mu_config_options options;
 
-    if (has_watchdog(core) && core->phase == MU_CORE_ACTIVE && is_out_of_reach(core)) {
+    if (has_watchdog(core) && core->phase == MU_CORE_ACTIVE && is_unfenceable(core)) {
         reset_self(core, "self-fencing by watchdog: this node must be fenced "
                          "and no other node can fence it");
         return;
     }
     /* See mu_fence_request_outlasts_join(). */
-    if (core->phase == MU_CORE_ACTIVE && is_out_of_reach(core) && is_off_due(core) && self &&
+    if (core->phase == MU_CORE_ACTIVE && is_unfenceable(core) && is_off_due(core) && self &&
         strcmp(self->boot_id, core->boot_id) != 0) {
         mu_view_rejoin(core, "this node has rebooted, and no device could power it off");
         return;

@@ -21,17 +21,17 @@
 static const int64_t CONFIRMED_MS = 600000;
 
 static bool
-is_alive(const struct mu_core *core, const struct mu_outbox_entry *owed)
+is_force_pending(const struct mu_core *core, const struct mu_outbox_entry *entry)
 {
-    return owed->is_force && !owed->is_done &&
-           !mu_instant_is_due(owed->deadline, core->now);
+    return entry->is_force && !entry->is_done &&
+           !mu_instant_is_due(entry->deadline, core->now);
 }
 
 bool
 mu_force_is_pending(const struct mu_core *core)
 {
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        if (is_alive(core, &core->outbox.entries.items[i])) {
+        if (is_force_pending(core, &core->outbox.entries.items[i])) {
             return true;
         }
     }
@@ -43,9 +43,9 @@ mu_force_cancel(struct mu_core *core)
 {
     core->force.confirmed_count = 0;
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
-        const struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
+        const struct mu_outbox_entry *entry = &core->outbox.entries.items[i];
 
-        if (is_alive(core, owed)) {
+        if (is_force_pending(core, entry)) {
             mu_client_cancel(core, i,
                              "request cancelled: the membership has changed; "
                              "check \"muster status\" before you retry");
@@ -116,17 +116,17 @@ static struct mu_outbox_entry *
 force_enqueue(struct mu_core *core, struct mu_request request,
               const char *ids)
 {
-    struct mu_outbox_entry *owed;
+    struct mu_outbox_entry *entry;
 
     request.type = MU_REQUEST_FORCE_START;
     request.value = ids;
     if (request.client == 0) {
         request.request = mu_outbox_next_request(core);
     }
-    owed = mu_client_enqueue(core, &request);
-    owed->is_force = true;
+    entry = mu_client_enqueue(core, &request);
+    entry->is_force = true;
     mu_gather_repeat_hello(core); /* The next HELLO announces it. */
-    return owed;
+    return entry;
 }
 
 /* 'names' are the nodes that the user was asked about; null stands for all. */
@@ -240,7 +240,7 @@ mu_force_confirm(struct mu_core *core, const struct mu_request *event)
 /* Quorum that rests on nodes without a daemon is no mandate for the few with one. Nor is
  * quorum that Corosync gives back unasked: the others might have made changes meanwhile. */
 static bool
-has_mandate(const struct mu_core *core)
+is_eligible_minority(const struct mu_core *core)
 {
     return 2 * core->membership.ring_nodes_count < core->nodelist_count &&
            (!core->allows_minority || !core->membership.is_outvoted || core->force.is_unblocked);
@@ -257,7 +257,7 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
         return;
     }
     is_wanted = mu_apply_are_others_down(state)
-                    ? has_mandate(core)
+                    ? is_eligible_minority(core)
                     : xml.size > 0 && mu_fence_any_pending(state) &&
                           mu_apply_is_fencing_change(state, xml);
     if (is_wanted) {

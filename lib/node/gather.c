@@ -56,7 +56,7 @@ has_linked_peer(const struct mu_core *core)
         }
     }
     return !core->membership.is_decided && core->membership.is_quorate && core->membership.ring_nodes_count > 1 &&
-           core->membership.ring_contested.ms == core->membership.ring_begun.ms &&
+           core->membership.ring_contested.ms == core->membership.ring_started.ms &&
            core->membership.linked_count > core->membership.ring_nodes_count;
 }
 
@@ -69,7 +69,7 @@ mu_gather_hello(struct mu_core *core)
         .processors = core->processors,
         .is_hot = core->membership.is_hot,
         .is_damaged = core->is_damaged,
-        .is_quorate = core->membership.has_quorum_news && core->membership.is_quorate,
+        .is_quorate = core->membership.is_quorum_known && core->membership.is_quorate,
         .nodelist = core->nodelist,
         .nodelist_count = core->nodelist_count,
         .wants_force = !core->membership.is_decided && mu_force_is_pending(core),
@@ -466,7 +466,7 @@ absent_awaited(const struct mu_core *core)
     bool may_live =
         core->storage.promised_epoch > 0 && core->membership.ring_nodes_count < core->nodelist_count;
 
-    return mu_instant_after(core->membership.ring_begun, may_live ? ABSENT_MS : 0);
+    return mu_instant_after(core->membership.ring_started, may_live ? ABSENT_MS : 0);
 }
 
 /* The simulator plays an old release with this code, which must accept its own level. */
@@ -548,7 +548,7 @@ mu_gather_consider(struct mu_core *core)
     }
     choice = source_choose(core);
     if (!choice.source) {
-        if (!core->membership.is_waiting_told) {
+        if (!core->membership.is_waiting_logged) {
             mu_core_trace(
                 core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
                 "waiting for more nodes: %u of %u are online%s, too few to "
@@ -557,7 +557,7 @@ mu_gather_consider(struct mu_core *core)
                 is_anybody_damaged(core) ? " (some with corrupt state)" : "");
             stored_show(core);
         }
-        core->membership.is_waiting_told = true;
+        core->membership.is_waiting_logged = true;
         /* A HELLO that was lost is said again, however often: without ours the
          * others may be too few. */
         if (!mu_view_has_hello(core, core->node_id) &&
@@ -567,7 +567,7 @@ mu_gather_consider(struct mu_core *core)
         }
         return;
     }
-    core->membership.is_waiting_told = false;
+    core->membership.is_waiting_logged = false;
     if (choice.source->node_id == core->node_id && mu_gather_is_deferring(core)) {
         /* The others exclude this node for its silence, and choose again. */
         core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);

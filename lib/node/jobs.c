@@ -5,7 +5,7 @@
  * Nothing here changes the table: whatever is wanted becomes an entry, and what the
  * table says once a majority has it on disk is done. */
 
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 
 #include <errno.h>
 
@@ -30,7 +30,7 @@ static const int64_t PICK_MS_MAX = 1000;
 /* So long a node that is to be empty waits for runs to end by themselves. */
 static const int64_t DRAIN_MS = 300000;
 /* So long after its last due time is remembered of a schedule that there is no more. */
-static const int64_t FORGET_MS = 600000;
+static const int64_t SERIES_EXPIRY_MS = 600000;
 enum { ENTRIES_MAX = MU_RUNS_ENTRIES_MAX };
 
 static struct mu_span
@@ -59,7 +59,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
 {
     struct mu_job_entry entry = *event->entry;
     struct mu_errbuf err = {.text = ""};
-    struct mu_outbox_entry *owed;
+    struct mu_outbox_entry *queued;
     struct mu_span body;
     const char *refusal;
     int error;
@@ -77,11 +77,11 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
         return;
     }
     mu_force_prepare(core, (struct mu_span){0});
-    owed = mu_outbox_enqueue(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
-    owed->client = event->client;
-    owed->request = event->request;
-    owed->is_request = true;
-    owed->deadline = mu_instant_after(core->now, ANSWER_MS);
+    queued = mu_outbox_enqueue(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
+    queued->client = event->client;
+    queued->request = event->request;
+    queued->is_request = true;
+    queued->deadline = mu_instant_after(core->now, ANSWER_MS);
 }
 
 static struct mu_runs *
@@ -131,7 +131,7 @@ mu_jobs_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource)
 void
 mu_jobs_stop_all(struct mu_core *core)
 {
-    mu_runs_stop(core, own_runs(core), core->jobs.runs.begun);
+    mu_runs_stop(core, own_runs(core), core->jobs.runs.last_started);
 }
 
 void
@@ -139,7 +139,7 @@ mu_jobs_leave(struct mu_core *core)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, core->node_id);
 
-    if (node && !mu_job_scene_is_in_maintenance(&core->state, node)) {
+    if (node && !mu_job_context_is_in_maintenance(&core->state, node)) {
         mu_jobs_stop_all(core);
     }
 }
@@ -154,7 +154,7 @@ runs_consider(struct mu_core *core)
 
     if (is_changed) {
         core->jobs.seen = stamp;
-        runs->life = mu_job_life(core->boot_id);
+        runs->life = mu_job_hash_boot_id(core->boot_id);
         runs->numbers.count = 0;
         for (uint32_t i = 0; i < jobs->runs_count; i++) {
             mu_runs_offer(runs, &jobs->runs[i]);
@@ -180,7 +180,7 @@ is_order_waiting(const struct mu_core *core)
     for (uint32_t i = 0; i < core->state.job_entries_count; i++) {
         enum mu_job_entry_type type = core->state.job_entries[i].type;
 
-        if (type != MU_JOB_ENTRY_SUBMIT && type != MU_JOB_ENTRY_WORD &&
+        if (type != MU_JOB_ENTRY_SUBMIT && type != MU_JOB_ENTRY_CONTROL &&
             type != MU_JOB_ENTRY_END) {
             return true;
         }
@@ -210,9 +210,9 @@ series_review(const struct mu_core *core, int64_t wall_ms, struct mu_job_entry *
     for (uint32_t i = 0; core->state.config && i < jobs->series_count; i++) {
         const struct mu_job_series *series = &jobs->series[i];
 
-        if (count < ENTRIES_MAX && series->newest_due_ms <= wall_ms - FORGET_MS &&
-            !mu_job_scene_has_schedule(&core->state, series->name)) {
-            entries[count++] = (struct mu_job_entry){.type = MU_JOB_ENTRY_FORGET,
+        if (count < ENTRIES_MAX && series->newest_due_ms <= wall_ms - SERIES_EXPIRY_MS &&
+            !mu_job_context_has_schedule(&core->state, series->name)) {
+            entries[count++] = (struct mu_job_entry){.type = MU_JOB_ENTRY_REMOVE_SERIES,
                                                      .text = series->name,
                                                      .due_ms = series->newest_due_ms};
         }
@@ -222,7 +222,7 @@ series_review(const struct mu_core *core, int64_t wall_ms, struct mu_job_entry *
 
 /* Gives runs on nodes that are to be empty the time to end by themselves. */
 static void
-drains_update(struct mu_core *core, struct mu_job_scene *scene)
+drains_update(struct mu_core *core, struct mu_job_context *context)
 {
     const struct mu_core_drain *before = mu_arena_copy(
         &core->scratch, core->jobs.drains, core->jobs.drains_count * sizeof(*before));
@@ -233,8 +233,8 @@ drains_update(struct mu_core *core, struct mu_job_scene *scene)
         *mu_map_at(&positions, before[i].node_id) = i + 1;
     }
     core->jobs.drains_count = 0;
-    for (uint32_t i = 0; i < scene->nodes_count; i++) {
-        struct mu_job_node *node = &scene->nodes[i];
+    for (uint32_t i = 0; i < context->nodes_count; i++) {
+        struct mu_job_node *node = &context->nodes[i];
 
         if (node->is_leaving) {
             uint32_t position = mu_map_find(&positions, node->id);
@@ -242,13 +242,13 @@ drains_update(struct mu_core *core, struct mu_job_scene *scene)
 
             core->jobs.drains[core->jobs.drains_count++] = (struct mu_core_drain){node->id, since};
             node->is_leaving = core->now.ms - since.ms >= DRAIN_MS ||
-                               mu_procedure_must_evict(scene->jobs, node->name, scene->wall_ms);
+                               mu_procedure_must_evict(context->jobs, node->name, context->wall_ms);
         }
     }
 }
 
 static bool
-is_picking(const struct mu_core *core)
+is_scheduling_jobs(const struct mu_core *core)
 {
     return core->phase == MU_CORE_ACTIVE && core->membership.is_decided &&
            core->state.is_complete && core->state.jobs.jobs_count > 0 &&
@@ -256,7 +256,7 @@ is_picking(const struct mu_core *core)
 }
 
 static uint64_t
-ends_count(const struct mu_jobs *jobs)
+finished_runs_count(const struct mu_jobs *jobs)
 {
     return jobs->next_run - jobs->runs_count;
 }
@@ -272,7 +272,7 @@ pick_pause_ms(const struct mu_core *core)
         cost += (int64_t)mu_state_node_history(state, state->nodes[i].id)->count *
                 PICK_JOBS_PER_ROW;
     }
-    cost *= ends_count(&state->jobs) == core->jobs.pick_ends ? PICK_SUBMISSION_FACTOR : 1;
+    cost *= finished_runs_count(&state->jobs) == core->jobs.pick_ends ? PICK_SUBMISSION_FACTOR : 1;
     return cost / PICK_JOBS_PER_MS < PICK_MS ? cost / PICK_JOBS_PER_MS : PICK_MS;
 }
 
@@ -296,30 +296,30 @@ static void
 pick_consider(struct mu_core *core)
 {
     struct mu_loads loads;
-    struct mu_job_scene scene;
+    struct mu_job_context context;
     struct mu_job_entry *entries;
     struct mu_job_entry *picked;
     uint32_t count;
     uint32_t picked_count;
 
-    if (!is_picking(core) || is_order_waiting(core) ||
+    if (!is_scheduling_jobs(core) || is_order_waiting(core) ||
         !mu_instant_is_due(pick_due(core), core->now)) {
         return;
     }
     core->jobs.pick_sent = core->now;
     core->jobs.pick_seen = mu_runs_stamp_make(core);
     core->jobs.pick_wall_ms = core->state.wall_ms;
-    core->jobs.pick_ends = ends_count(&core->state.jobs);
+    core->jobs.pick_ends = finished_runs_count(&core->state.jobs);
     loads = mu_core_loads(core, &core->scratch, core->now);
-    scene = mu_job_scene_make(&core->state, &loads, mu_coordination_wall_ms(core), &core->scratch);
-    drains_update(core, &scene);
-    picked_count = mu_job_pick(&scene, &core->scratch, ENTRIES_MAX, &picked);
+    context = mu_job_context_make(&core->state, &loads, mu_coordination_wall_ms(core), &core->scratch);
+    drains_update(core, &context);
+    picked_count = mu_job_pick(&context, &core->scratch, ENTRIES_MAX, &picked);
     entries = entries_new(core, core->state.jobs.runs_count, core->state.jobs.series_count,
                           picked_count);
-    count = mu_job_scene_review(&core->state, &core->scratch, entries, ENTRIES_MAX);
+    count = mu_job_context_review(&core->state, &core->scratch, entries, ENTRIES_MAX);
     count += series_review(core, mu_coordination_wall_ms(core), entries + count);
     /* One is enough: its cancellation changes the table, which causes the next pick. */
-    count += mu_job_scene_find_orphan(&core->state, entries + count);
+    count += mu_job_context_find_orphan(&core->state, entries + count);
     for (uint32_t i = 0; i < picked_count; i++) {
         entries[count++] = picked[i];
     }
@@ -344,7 +344,7 @@ mu_jobs_deadline(const struct mu_core *core)
 {
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
-    if (is_picking(core)) {
+    if (is_scheduling_jobs(core)) {
         deadline = is_order_waiting(core) ? mu_instant_after(core->now, PICK_MS_MAX)
                                           : pick_due(core);
     }

@@ -229,7 +229,7 @@ static void
 report_consider(struct mu_core *core, const struct mu_state_node *self)
 {
     struct mu_core_lease_report *own = &core->lease_report;
-    bool is_waiting = !mu_arming_is_open(core) && mu_execution_has_waiting_work(core);
+    bool is_waiting = !mu_arming_may_launch(core) && mu_execution_has_waiting_work(core);
     bool is_busy = core->arming.was_holding && !is_waiting;
     const char *block = block_explain(core, is_waiting);
     struct mu_lease_status status = status_make(core, block);

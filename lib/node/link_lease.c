@@ -29,7 +29,7 @@ is_empty(struct mu_core *core, struct mu_core_link *link, const struct mu_state_
     lease->is_empty = mu_work_is_remote_idle(&core->state, node);
     if (lease->is_empty && node->remote.lease_ms > 0) {
         if (!core->links.engaged) {
-            core->links.engaged = mu_work_list_engaged(&core->scratch, &core->state);
+            core->links.engaged = mu_work_list_busy_nodes(&core->scratch, &core->state);
         }
         lease->is_empty = mu_map_find(core->links.engaged, node->id) == 0;
     }
@@ -46,10 +46,10 @@ grant_advance(const struct mu_core *core, struct mu_link_lease *lease)
 }
 
 static void
-beat_send(struct mu_core *core, struct mu_core_link *link, bool is_told_empty)
+beat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_empty)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
-    struct mu_link_frame frame = {.type = MU_LINK_BEAT, .beat.is_empty = is_told_empty};
+    struct mu_link_frame frame = {.type = MU_LINK_BEAT, .beat.is_empty = has_sent_empty};
 
     grant_advance(core, &link->lease);
     if (node && node->executor_id == core->node_id && core->state.is_quorate) {
@@ -59,7 +59,7 @@ beat_send(struct mu_core *core, struct mu_core_link *link, bool is_told_empty)
                                    .watchdog_ms =
                                        node->remote.lease_ms > 0 ? MU_REMOTE_LEASE_WATCHDOG_MS : 0};
     }
-    link->lease.is_told_empty = is_told_empty;
+    link->lease.has_sent_empty = has_sent_empty;
     link->beats_sent++;
     if (frame.beat.number != 0 && frame.beat.terms.lease_ms == 0 &&
         link->lease.terms.lease_ms > 0) {
@@ -175,7 +175,7 @@ mu_link_lease_admit(struct mu_core *core, struct mu_core_link *link)
     if (link->lease.terms.lease_ms == 0 || node->remote.watchdog_ms == 0) {
         return false;
     }
-    if (link->lease.is_told_empty) {
+    if (link->lease.has_sent_empty) {
         beat_send(core, link, false);
         link->lease.is_holding = false;
     }

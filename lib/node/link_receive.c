@@ -22,7 +22,7 @@ static const int64_t HANDOVER_MS = 3000;
 static const int64_t HANDSHAKE_MS = 6000;
 
 static void
-violation(struct mu_core *core, struct mu_core_link *link, const char *what)
+protocol_violation(struct mu_core *core, struct mu_core_link *link, const char *what)
 {
     link->attempt_end.ms = 0;
     mu_links_lose(core, link, MU_LINK_CAUSE_MISBEHAVED,
@@ -32,7 +32,7 @@ violation(struct mu_core *core, struct mu_core_link *link, const char *what)
 }
 
 static void
-accepted(const struct mu_core *core, struct mu_core_link *link)
+on_accepted(const struct mu_core *core, struct mu_core_link *link)
 {
     if (link->phase == MU_LINK_PHASE_OPENING && !link->is_accepted) {
         link->is_accepted = true;
@@ -41,7 +41,7 @@ accepted(const struct mu_core *core, struct mu_core_link *link)
 }
 
 static void
-opened(struct mu_core *core, struct mu_core_link *link, const char *cluster)
+on_opened(struct mu_core *core, struct mu_core_link *link, const char *cluster)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
     const struct mu_state_node *own = mu_state_find_node(&core->state, core->node_id);
@@ -86,7 +86,7 @@ closed_text(struct mu_core *core, const struct mu_core_link *link,
 }
 
 static void
-closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event_link *event)
+on_closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event_link *event)
 {
     enum mu_link_cause cause = event->fault == MU_LINK_FAULT_UNREACHABLE ? MU_LINK_CAUSE_SILENT
                                : event->fault == MU_LINK_FAULT_OVERFLOW  ? MU_LINK_CAUSE_MISBEHAVED
@@ -101,10 +101,10 @@ closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event_li
 }
 
 static void
-welcomed(struct mu_core *core, struct mu_core_link *link, const struct mu_link_welcome *welcome)
+on_welcome(struct mu_core *core, struct mu_core_link *link, const struct mu_link_welcome *welcome)
 {
     if (welcome->version < MU_LINK_VERSION_MIN || welcome->version > MU_LINK_VERSION) {
-        violation(core, link, "has chosen a protocol version that was not offered");
+        protocol_violation(core, link, "has chosen a protocol version that was not offered");
         return;
     }
     link->phase = MU_LINK_PHASE_WELCOMED;
@@ -119,7 +119,7 @@ welcomed(struct mu_core *core, struct mu_core_link *link, const struct mu_link_w
     link->lease.terms = welcome->terms;
     link->cause = MU_LINK_CAUSE_NONE;
     link->reason[0] = '\0';
-    link->news_due = core->now;
+    link->report_due = core->now;
     mu_links_wake(core, link);
 }
 
@@ -146,7 +146,7 @@ done_receive(struct mu_core *core, struct mu_core_link *link, struct mu_link_fra
     result->restart_params = text_clean(core, result->restart_params);
     result->private_params = text_clean(core, result->private_params);
     if (!mu_execution_done(core, &link->agents, frame->number, &frame->done)) {
-        violation(core, link, "has reported on an operation that it was not given");
+        protocol_violation(core, link, "has reported on an operation that it was not given");
     } else if (link->agents.deferred.count > 0) {
         mu_links_wake(core, link);
     }
@@ -163,7 +163,7 @@ beat_receive(struct mu_core *core, struct mu_core_link *link, const struct mu_li
     link->beats_read = beat->received_count;
     if (link->unread_count > UNREAD_BEATS_MAX &&
         link->beats_sent - link->beats_read > UNREAD_BEATS_MAX / 2) {
-        violation(core, link, "has stopped reading its connection");
+        protocol_violation(core, link, "has stopped reading its connection");
         return;
     }
     mu_link_lease_receive(core, link, beat);
@@ -177,12 +177,12 @@ job_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span payl
                               : NULL;
 
     if (offense) {
-        violation(core, link, offense);
+        protocol_violation(core, link, offense);
     }
 }
 
 static void
-ask_receive(struct mu_core *core, const struct mu_core_link *link,
+api_request_receive(struct mu_core *core, const struct mu_core_link *link,
             const struct mu_link_frame *frame)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
@@ -217,13 +217,13 @@ frame_dispatch(struct mu_core *core, struct mu_core_link *link, struct mu_link_f
         link->attempt_end.ms = 0;
         mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED,
                       "another cluster node has taken the connection over");
-        link->news_due = mu_instant_after(core->now, HANDOVER_MS);
+        link->report_due = mu_instant_after(core->now, HANDOVER_MS);
         return true;
     case MU_LINK_JOB:
         job_receive(core, link, frame->payload);
         return true;
     case MU_LINK_ASK:
-        ask_receive(core, link, frame);
+        api_request_receive(core, link, frame);
         return true;
     case MU_LINK_TAKE:
     case MU_LINK_REFUSED:
@@ -256,22 +256,22 @@ frame_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span by
     struct mu_link_frame frame;
 
     if (is_flood(core, link, bytes.size)) {
-        violation(core, link, "floods its connection");
+        protocol_violation(core, link, "floods its connection");
         return;
     }
     if (bytes.size > MU_LINK_REMOTE_SIZE_MAX ||
         !mu_link_frame_decode(&core->scratch, bytes, &frame)) {
-        violation(core, link, "has sent a frame that cannot be decoded");
+        protocol_violation(core, link, "has sent a frame that cannot be decoded");
         return;
     }
     link->limit = mu_instant_after(core->now, MU_LINK_SILENCE_MS);
     link->extensions_count = 0;
     if (is_taking && frame.type == MU_LINK_WELCOME) {
-        welcomed(core, link, &frame.welcome);
+        on_welcome(core, link, &frame.welcome);
     } else if (is_taking && frame.type == MU_LINK_REFUSED) {
         mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED, frame.text);
     } else if (link->phase < MU_LINK_PHASE_WELCOMED || !frame_dispatch(core, link, &frame)) {
-        violation(core, link,
+        protocol_violation(core, link,
                   mu_text_make(&core->scratch, "has sent an unexpected or invalid %s frame",
                                mu_link_frame_name(frame.type)));
     }
@@ -287,16 +287,16 @@ mu_link_receive(struct mu_core *core, const struct mu_event_link *event)
     }
     switch (event->change) {
     case MU_LINK_ACCEPTED:
-        accepted(core, link);
+        on_accepted(core, link);
         break;
     case MU_LINK_OPENED:
-        opened(core, link, event->cluster);
+        on_opened(core, link, event->cluster);
         break;
     case MU_LINK_FRAME:
         frame_receive(core, link, event->bytes);
         break;
     case MU_LINK_CLOSED:
-        closed(core, link, event);
+        on_closed(core, link, event);
         break;
     }
 }

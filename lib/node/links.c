@@ -44,7 +44,7 @@ heap_put(struct mu_core_links *links, size_t index, struct mu_core_link *link)
 }
 
 static void
-schedule(struct mu_core_links *links, struct mu_core_link *link, struct mu_instant due)
+link_schedule(struct mu_core_links *links, struct mu_core_link *link, struct mu_instant due)
 {
     struct mu_core_link **heap = links->heap.items;
     size_t at = link->heap_index;
@@ -71,7 +71,7 @@ void
 mu_links_wake(struct mu_core *core, struct mu_core_link *link)
 {
     if (link && link->due.ms > core->now.ms) {
-        schedule(&core->links, link, core->now);
+        link_schedule(&core->links, link, core->now);
     }
 }
 
@@ -128,7 +128,7 @@ mu_links_remove(struct mu_core *core, struct mu_core_link *link)
     last = links->heap.items[--links->heap.count];
     if (last != link) {
         last->heap_index = link->heap_index;
-        schedule(links, last, last->due);
+        link_schedule(links, last, last->due);
     }
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     *mu_vec_add(&core->execution.arena, &links->spares) = link;
@@ -163,7 +163,7 @@ mu_links_add(struct mu_core *core, uint32_t node_id, struct mu_state_link number
     link->heap_index = links->heap.count;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     (void)mu_vec_add(arena, &links->heap);
-    schedule(links, link, core->now);
+    link_schedule(links, link, core->now);
     return link;
 }
 
@@ -185,7 +185,7 @@ mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link_caus
 
     link->cause = cause;
     mu_text_clean_to(link->reason, sizeof(link->reason), reason, MU_TEXT_LINE);
-    link->news_due = core->now;
+    link->report_due = core->now;
     mu_links_close(core, link);
     mu_links_wake(core, link);
     if (!was_up) {
@@ -219,7 +219,7 @@ mu_links_lose_silent(struct mu_core *core, struct mu_core_link *link)
 }
 
 static bool
-is_ours(const struct mu_core *core, const struct mu_state_node *node)
+is_executed_locally(const struct mu_core *core, const struct mu_state_node *node)
 {
     return node && node->is_remote && node->executor_id == core->node_id;
 }
@@ -230,7 +230,7 @@ link_establish(struct mu_core *core, struct mu_core_link *link, const struct mu_
     const struct mu_pending_op *pending = NULL;
 
     link->phase = MU_LINK_PHASE_UP;
-    link->news_due = link->beat_due = core->now;
+    link->report_due = link->beat_due = core->now;
     mu_connection_succeed(core, link);
     mu_remote_work_changed(core, link->node_id);
     while ((pending = mu_state_next_pending_op(&core->state, node, pending))) {
@@ -246,7 +246,7 @@ link_reconcile(struct mu_core *core, uint32_t node_id)
     const struct mu_state_node *node = mu_state_find_node(&core->state, node_id);
     struct mu_core_link *link = mu_links_find(core, node_id);
 
-    if (link && is_ours(core, node) && mu_remotes_has_link(node, link->number)) {
+    if (link && is_executed_locally(core, node) && mu_remotes_has_link(node, link->number)) {
         if (link->phase == MU_LINK_PHASE_WELCOMED) {
             link_establish(core, link, node);
         }
@@ -262,7 +262,7 @@ link_reconcile(struct mu_core *core, uint32_t node_id)
             mu_links_remove(core, link);
         }
     }
-    if (!is_ours(core, node) || core->execution.is_fenced) {
+    if (!is_executed_locally(core, node) || core->execution.is_fenced) {
         return NULL;
     }
     /* It was closed while its UP was on the way. */
@@ -327,7 +327,7 @@ mu_links_admit(struct mu_core *core, uint32_t node_id)
 
 /* Returns how the node neglects its link, or null. */
 static const char *
-neglect_find(const struct mu_core *core, const struct mu_core_link *link)
+stall_find(const struct mu_core *core, const struct mu_core_link *link)
 {
     if (link->agents.execs.count > EXECS_COUNT_MAX) {
         return "the node does not answer operations; restart muster-remoted on it";
@@ -365,7 +365,7 @@ link_serve(struct mu_core *core, struct mu_core_link *link)
     struct mu_instant due;
 
     if (mu_instant_is_due(link->beat_due, core->now)) {
-        const char *neglect = neglect_find(core, link);
+        const char *neglect = stall_find(core, link);
 
         if (neglect) {
             mu_links_lose(core, link, MU_LINK_CAUSE_MISBEHAVED, neglect);
@@ -419,8 +419,8 @@ link_visit(struct mu_core *core, uint32_t node_id, bool is_late)
     if (link->phase != MU_LINK_PHASE_LOST) {
         due = mu_instant_min(due, link->limit);
     }
-    due = mu_instant_min(due, mu_link_news_collect(core, link));
-    schedule(&core->links, link, due.ms > core->now.ms ? due : mu_instant_after(core->now, 1));
+    due = mu_instant_min(due, mu_link_report_collect(core, link));
+    link_schedule(&core->links, link, due.ms > core->now.ms ? due : mu_instant_after(core->now, 1));
 }
 
 static void
@@ -432,7 +432,7 @@ view_note(struct mu_core *core)
     core->links.round_sequence = 0;
     core->links.message_due = core->now;
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (is_ours(core, &state->nodes[i])) {
+        if (is_executed_locally(core, &state->nodes[i])) {
             (void)link_reconcile(core, state->nodes[i].id);
         }
     }
@@ -460,7 +460,7 @@ mu_links_consider(struct mu_core *core)
 
         link_visit(core, link->node_id, core->now.ms - link->due.ms > LATE_MS);
     }
-    mu_link_news_consider(core);
+    mu_link_report_consider(core);
     links->engaged = NULL;
 }
 

@@ -40,7 +40,7 @@ struct mu_link_lease {
     uint64_t waiting_round;  /* The round of LINKS in which it arrived. */
     uint64_t number;         /* The newest confirmed BEAT; or 0. */
     uint64_t disarming_count; /* Terms are outdated until it has read so many BEAT frames. */
-    bool is_told_empty;      /* The newest BEAT to the node has said so. */
+    bool has_sent_empty;      /* The newest BEAT to the node has said so. */
     uint64_t empty_serial;   /* Of the execution when 'is_empty' was found. */
     bool is_empty;
 };
@@ -74,8 +74,8 @@ struct mu_core_link {
     bool is_leaving;
     enum mu_link_cause cause;             /* LOST */
     char reason[MU_CHANGE_TEXT_SIZE_MAX]; /* LOST, or why the last try has failed. */
-    bool has_news;                        /* It is on the list for the next LINKS. */
-    struct mu_instant news_due;           /* The same news is not sent again before. */
+    bool has_change;                        /* It is on the list for the next LINKS. */
+    struct mu_instant report_due;           /* The same news is not sent again before. */
 
     struct mu_instant beat_due;
     uint64_t beats_sent;
@@ -153,12 +153,12 @@ struct mu_instant mu_links_deadline(const struct mu_core *core);
 /* link_receive.c: takes MU_EVENT_LINK, and contains a node that violates the protocol. */
 void mu_link_receive(struct mu_core *core, const struct mu_event_link *event);
 
-/* link_news.c: the LINKS message. */
+/* link_report.c: the LINKS message. */
 /* Lists the link for the next message if the state lacks something. Returns when to ask again. */
-struct mu_instant mu_link_news_collect(struct mu_core *core, struct mu_core_link *link);
-void mu_link_news_consider(struct mu_core *core);
+struct mu_instant mu_link_report_collect(struct mu_core *core, struct mu_core_link *link);
+void mu_link_report_consider(struct mu_core *core);
 /* This node's message 'sequence' was delivered to it. */
-void mu_link_news_delivered(struct mu_core *core, uint64_t sequence);
+void mu_link_report_delivered(struct mu_core *core, uint64_t sequence);
 
 /* link_lease.c: BEAT frames, which grant the lease. */
 void mu_link_lease_beat(struct mu_core *core, struct mu_core_link *link);

@@ -75,7 +75,7 @@ mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnation, s
 }
 
 uint64_t
-mu_loads_members_sum(const struct mu_state *state)
+mu_loads_members_checksum(const struct mu_state *state)
 {
     uint64_t sum = 0;
 
@@ -93,13 +93,13 @@ may_send(const struct mu_core *core)
 }
 
 static void
-own_send(struct mu_core *core)
+local_load_send(struct mu_core *core)
 {
     struct mu_core_loads *loads = &core->loads;
     struct mu_load load = mu_load_age(&loads->own.load, core->now.ms - loads->own.arrived.ms);
 
     (void)mu_outbox_send(core, MU_MSG_LOAD, MU_LANE_BULK, mu_load_encode(&load, &core->scratch));
-    loads->sent_members = mu_loads_members_sum(&core->state);
+    loads->sent_members = mu_loads_members_checksum(&core->state);
     loads->is_unsent = false;
 }
 
@@ -122,15 +122,15 @@ mu_loads_consider(struct mu_core *core)
     /* A node that has just joined has missed the last report. Otherwise a report waits for the
      * next TICK: every message makes an idle token circle for some time, which costs all nodes
      * more than the measuring does. */
-    if (loads->sent_members != mu_loads_members_sum(&core->state) ||
+    if (loads->sent_members != mu_loads_members_checksum(&core->state) ||
         (loads->is_unsent && core->lease.renewed.ms == core->now.ms)) {
-        own_send(core);
+        local_load_send(core);
     }
 }
 
 /* Returns the fresh report of 'node' and when it arrived; or null. */
 static const struct mu_load *
-fresh_find(const struct mu_core *core, const struct mu_state_node *node, struct mu_instant now,
+fresh_report_find(const struct mu_core *core, const struct mu_state_node *node, struct mu_instant now,
            struct mu_instant *ret_arrived)
 {
     if (node->is_remote) {
@@ -159,7 +159,7 @@ mu_core_loads(const struct mu_core *core, struct mu_arena *arena, struct mu_inst
     for (uint32_t i = 0; core->phase == MU_CORE_ACTIVE && i < core->state.nodes_count; i++) {
         const struct mu_state_node *node = &core->state.nodes[i];
         struct mu_instant arrived = now;
-        const struct mu_load *load = fresh_find(core, node, now, &arrived);
+        const struct mu_load *load = fresh_report_find(core, node, now, &arrived);
 
         if (load) {
             items[count] = mu_load_age(load, now.ms - arrived.ms);
@@ -178,7 +178,7 @@ mu_core_get_load_context(const struct mu_core *core)
                                     .reporters_count = state->members_count,
                                     .has_jobs = mu_safety_has_runs(state, core->node_id),
                                     .has_targets = core->phase == MU_CORE_ACTIVE,
-                                    .targets_sum = mu_load_targets_sum(state, core->node_id)};
+                                    .targets_sum = mu_load_targets_checksum(state, core->node_id)};
 }
 
 struct mu_load_policy

@@ -41,7 +41,7 @@ void mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnati
                       struct mu_span body);
 
 /* Returns a checksum of the daemons that are members. */
-uint64_t mu_loads_members_sum(const struct mu_state *state);
+uint64_t mu_loads_members_checksum(const struct mu_state *state);
 
 /* Called after every event. */
 void mu_loads_consider(struct mu_core *core);

@@ -35,14 +35,14 @@ struct mu_core_membership {
     struct mu_arena ring_arena; /* Until the next ring. */
     bool has_ring;
     struct mu_ring_id ring;
-    struct mu_instant ring_begun;
+    struct mu_instant ring_started;
     struct mu_instant ring_contested; /* When the newest such began; or 0. */
     uint32_t ring_nodes[MU_MEMBERS_COUNT_MAX];
     uint32_t ring_nodes_count;
     struct mu_group_member members[MU_MEMBERS_COUNT_MAX];
     uint32_t members_count;
     bool is_in_group;         /* We are among 'members'. */
-    bool has_quorum_news;     /* Corosync has said whether it is quorate. */
+    bool is_quorum_known;     /* Corosync has said whether it is quorate. */
     bool is_quorate;          /* What it said. */
     struct mu_ring_id quorum_ring; /* For which ring. */
     struct mu_instant quorum_lost; /* When it said last that there is none any more. */
@@ -69,7 +69,7 @@ struct mu_core_membership {
     bool is_hot;              /* The state is what the group had agreed on. */
     bool was_away;            /* From the group, since the newest view of that state. */
     bool is_outvoted;         /* It had no quorum since it was last complete. */
-    bool is_waiting_told;     /* "Waiting for nodes" was said once. */
+    bool is_waiting_logged;     /* "Waiting for nodes" was said once. */
 
     bool shows_stored;        /* 'state' is the disk's, for users, while we wait. */
     struct mu_instant sync_deadline; /* The state must have arrived by then. */

@@ -11,36 +11,36 @@
 #include "node/core_private.h"
 
 static bool
-says(const struct mu_pending_op *notify, const char *name, const char *value)
+meta_equals(const struct mu_pending_op *notify, const char *name, const char *value)
 {
-    const char *said = mu_pair_find(notify->meta, notify->meta_count, name);
+    const char *actual = mu_pair_find(notify->meta, notify->meta_count, name);
 
-    return said && strcmp(said, value) == 0;
+    return actual && strcmp(actual, value) == 0;
 }
 
 /* Of several monitors one is enough: each more would hold up the promotion. */
 static void
-mark(struct mu_agents *agents, const char *resource, bool is_vacant)
+monitor_mark(struct mu_agents *agents, const char *resource, bool has_no_primary)
 {
     for (size_t i = 0; i < agents->recurring.count; i++) {
         struct mu_core_recurring *recurring = &agents->recurring.items[i];
 
         if (strcmp(recurring->op.resource, resource) == 0 &&
             strcmp(recurring->op.name, "monitor") == 0) {
-            recurring->is_to_choose = is_vacant;
-            is_vacant = false;
+            recurring->is_to_choose = has_no_primary;
+            has_no_primary = false;
         }
     }
 }
 
 void
-mu_no_primary_hear(struct mu_agents *agents, const struct mu_pending_op *notify)
+mu_no_primary_on_notify(struct mu_agents *agents, const struct mu_pending_op *notify)
 {
-    if (says(notify, "notify_operation", "promote")) {
-        mark(agents, notify->op.resource, false);
-    } else if (says(notify, "notify_operation", "demote") &&
-               says(notify, "notify_type", "post")) {
-        mark(agents, notify->op.resource, true);
+    if (meta_equals(notify, "notify_operation", "promote")) {
+        monitor_mark(agents, notify->op.resource, false);
+    } else if (meta_equals(notify, "notify_operation", "demote") &&
+               meta_equals(notify, "notify_type", "post")) {
+        monitor_mark(agents, notify->op.resource, true);
     }
 }
 

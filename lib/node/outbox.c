@@ -257,7 +257,7 @@ owed_settle(struct mu_core *core, uint64_t sequence)
 {
     mu_coordination_delivered(core, sequence);
     mu_jobs_delivered(core, sequence);
-    mu_link_news_delivered(core, sequence);
+    mu_link_report_delivered(core, sequence);
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 

@@ -11,7 +11,7 @@ static const size_t COMPACT_SIZE_MIN = (size_t)1 << 20;
 
 /* Tells whether the state knows anything of a resource on this node. */
 static bool
-is_known(const struct mu_core *core, const char *resource)
+has_history(const struct mu_core *core, const char *resource)
 {
     const struct mu_state_node_history *history =
         mu_state_node_history(&core->state, core->node_id);
@@ -69,7 +69,7 @@ compact(struct mu_core *core)
     mu_arena_init(&execution->memory_arena, former.size_max);
     memset(&execution->memories, 0, sizeof(execution->memories));
     for (size_t i = 0; i < count; i++) {
-        if (is_known(core, items[i].op.resource)) {
+        if (has_history(core, items[i].op.resource)) {
             struct mu_core_param_cache *kept =
                 mu_vec_add(&execution->memory_arena, &execution->memories);
 

@@ -42,7 +42,7 @@ row_find(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 /* A result does not count while its instance is being changed. An instance that is being notified
  * can answer strangely, but it does run. */
 static bool
-is_heeded(const struct mu_core *core, const struct mu_pending_op *pending,
+is_result_relevant(const struct mu_core *core, const struct mu_pending_op *pending,
           const struct mu_exec_result *event)
 {
     return core->phase == MU_CORE_ACTIVE && event->end != MU_OP_END_CANCELLED &&
@@ -56,7 +56,7 @@ mu_recurring_result(struct mu_core *core, struct mu_agents *agents, const struct
 {
     struct mu_core_recurring *recurring = recurring_find(agents, mu_op_load(&exec->op));
     const struct mu_state_history *row = row_find(core, agents->node_id, mu_op_load(&exec->op));
-    struct mu_body_recurring news = {.op = mu_op_load(&exec->op),
+    struct mu_body_recurring report = {.op = mu_op_load(&exec->op),
                                      .result = mu_agents_make_result(core, event),
                                      .node_id = agents->link ? agents->node_id : 0};
     bool is_ok = event->end == MU_OP_END_EXITED;
@@ -65,7 +65,7 @@ mu_recurring_result(struct mu_core *core, struct mu_agents *agents, const struct
         return; /* Cancelled meanwhile. */
     }
     recurring->exec_id = 0;
-    if (!row || !is_heeded(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
+    if (!row || !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
         return;
     }
     if (is_ok == (row->status == MU_OP_STATUS_DONE) && (!is_ok || event->rc == row->rc)) {
@@ -76,7 +76,7 @@ mu_recurring_result(struct mu_core *core, struct mu_agents *agents, const struct
     }
     recurring->reported = core->now;
     (void)mu_outbox_send(core, MU_MSG_RECURRING, MU_LANE_RESULT,
-                         mu_body_encode(&core->scratch, mu_body_recurring, &news));
+                         mu_body_encode(&core->scratch, mu_body_recurring, &report));
 }
 
 /* The plan has asked for the first run. The others are spread, so that a hundred resources, or one
@@ -117,7 +117,7 @@ recurring_add(struct mu_core *core, struct mu_agents *agents, const struct mu_st
 
 /* Brings the list in line with the history. A connection is monitored by its link. */
 static void
-refresh(struct mu_core *core, struct mu_agents *agents)
+monitors_refresh(struct mu_core *core, struct mu_agents *agents)
 {
     const struct mu_state_node_history *history =
         mu_state_node_history(&core->state, agents->node_id);
@@ -142,7 +142,7 @@ refresh(struct mu_core *core, struct mu_agents *agents)
 }
 
 static bool
-is_to_cancel(const struct mu_core *core, uint32_t node_id, struct mu_op op)
+is_cancel_planned(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 {
     return MU_ANY(action, core->state.actions, core->state.actions_count,
                   action->task == MU_TASK_CANCEL && action->node_id == node_id &&
@@ -152,9 +152,9 @@ is_to_cancel(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 /* A change of role does not wait for one more monitor of the former role, unless the change does
  * not come: a notification might be hanging. */
 static bool
-is_resting(const struct mu_core *core, uint32_t node_id, struct mu_core_recurring *recurring)
+is_paused_for_role_change(const struct mu_core *core, uint32_t node_id, struct mu_core_recurring *recurring)
 {
-    if (!is_to_cancel(core, node_id, mu_op_load(&recurring->op))) {
+    if (!is_cancel_planned(core, node_id, mu_op_load(&recurring->op))) {
         recurring->rests_until = (struct mu_instant){.ms = 0};
         return false;
     }
@@ -210,7 +210,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     bool is_cached;
 
     recurring->due = mu_instant_after(core->now, op.interval_ms);
-    if (is_resting(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
+    if (is_paused_for_role_change(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
         is_suspended(core, agents, pending) || primitive == MU_CONFIG_NONE ||
         is_of_former_role(core, agents->node_id, op)) {
         return;
@@ -236,7 +236,7 @@ void
 mu_recurring_consider(struct mu_core *core, struct mu_agents *agents)
 {
     if (agents->serial != core->execution.serial) {
-        refresh(core, agents);
+        monitors_refresh(core, agents);
     }
     for (size_t i = 0; i < agents->recurring.count; i++) {
         struct mu_core_recurring *recurring = &agents->recurring.items[i];

@@ -103,7 +103,7 @@ slot_store(struct mu_core *core, struct mu_core_remote_load slot)
 
 /* The node is not trusted with any text. */
 static void
-load_censor(struct mu_core *core, struct mu_load *load)
+load_sanitize(struct mu_core *core, struct mu_load *load)
 {
     const struct mu_load_targets targets =
         mu_load_targets_list(&core->state, load->node_id, &core->scratch);
@@ -135,7 +135,7 @@ mu_remote_loads_measured(struct mu_core *core, uint32_t node_id, struct mu_span 
         return false;
     }
     slot.load.node_id = node_id;
-    load_censor(core, &slot.load);
+    load_sanitize(core, &slot.load);
     slot_store(core, slot);
     return true;
 }
@@ -144,7 +144,7 @@ void
 mu_remote_loads_send(struct mu_core *core)
 {
     struct mu_core_remote_loads *loads = &core->remote_loads;
-    uint64_t members = mu_loads_members_sum(&core->state);
+    uint64_t members = mu_loads_members_checksum(&core->state);
     struct mu_writer writer;
 
     if (!core->membership.has_ring || !core->membership.is_decided) {

@@ -7,7 +7,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "node/core_private.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 #include "replica/load_targets.h"
 
 enum {
@@ -137,7 +137,7 @@ nodes_refresh(struct mu_core *core)
         if (node->runs.numbers.count == 0) {
             const struct mu_state_node *row = mu_state_find_node(&core->state, node->runs.node_id);
 
-            node->runs.life = row ? mu_job_life(row->boot_id) : 0;
+            node->runs.life = row ? mu_job_hash_boot_id(row->boot_id) : 0;
             node_wake(core, node);
         }
         mu_runs_offer(&node->runs, &jobs->runs[i]);
@@ -208,7 +208,7 @@ query_relay(struct mu_core *core, struct mu_remote_work_node *node,
     struct mu_work_query query = {.text = event->text};
 
     if (!node || node->session == 0 || node->askers_count >= MU_REMOTE_WORK_QUERIES_MAX ||
-        !mu_job_scene_is_host(&core->state, node->runs.node_id)) {
+        !mu_job_context_is_host(&core->state, node->runs.node_id)) {
         return;
     }
     if (event->is_about_resources) {
@@ -265,12 +265,12 @@ mu_remote_work_vacate(struct mu_core *core, uint32_t node_id)
     for (size_t i = 0; i < node->runs.numbers.count; i++) {
         const uint64_t number = node->runs.numbers.items[i];
 
-        if (!mu_runs_is_spared(core, number) &&
+        if (!mu_runs_is_exempt_from_stop(core, number) &&
             (can_store || !mu_runs_has_ended(&node->runs, number))) {
             return false;
         }
     }
-    return !can_store || !mu_job_scene_has_entry(&core->state, MU_JOB_ENTRY_GRANT, node_id);
+    return !can_store || !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_GRANT, node_id);
 }
 
 /* ---- From a node ---------------------------------------------------------------------- */
@@ -377,11 +377,11 @@ measure_send(struct mu_core *core, struct mu_remote_work_node *node)
     uint32_t node_id = node->runs.node_id;
     struct mu_work_measure measure = {.policy = mu_core_get_load_policy(core),
                                       .reporters_count = state->nodes_count,
-                                      .targets_sum = mu_load_targets_sum(state, node_id)};
+                                      .targets_sum = mu_load_targets_checksum(state, node_id)};
     uint64_t sum = (measure.targets_sum + (uint64_t)measure.policy.hold_ms * 101 +
                     (uint64_t)measure.policy.threshold) << 1 | 1;
 
-    if (sum != node->measure_sum && mu_job_scene_is_host(state, node_id)) {
+    if (sum != node->measure_sum && mu_job_context_is_host(state, node_id)) {
         measure.targets = mu_load_targets_list(state, node_id, &core->scratch);
         mu_remote_work_send(core, node_id,
                             &(struct mu_work){.type = MU_WORK_MEASURE, .measure = measure});
@@ -405,7 +405,7 @@ node_serve(struct mu_core *core, struct mu_remote_work_node *node)
     /* The second SYNC ends the runs that were listed, and whose end another member reported. */
     if (node->session != 0 &&
         (!node->is_synced || (node->has_listed && runs->numbers.count == 0)) &&
-        !mu_job_scene_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id)) {
+        !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id)) {
         sync_send(core, node);
     }
     if (node->session != 0 && node->measure_sum == 0) {

@@ -28,7 +28,7 @@ requests_list(struct mu_core *core, const struct mu_fence_lease **ret_requests)
 }
 
 static bool
-is_same(const struct mu_fence_lease *a, const struct mu_fence_lease *b)
+is_same_request(const struct mu_fence_lease *a, const struct mu_fence_lease *b)
 {
     return a->id == b->id && a->target_id == b->target_id;
 }
@@ -44,7 +44,7 @@ requests_follow(struct mu_core *core)
 
     for (size_t i = 0; i < revocations->all.count; i++) {
         for (uint32_t k = 0; k < count; k++) {
-            if (is_same(&revocations->all.items[i].request, &requests[k])) {
+            if (is_same_request(&revocations->all.items[i].request, &requests[k])) {
                 is_known[k] = true;
                 revocations->all.items[kept] = revocations->all.items[i];
                 revocations->all.items[kept++].request = requests[k];
@@ -58,19 +58,19 @@ requests_follow(struct mu_core *core)
             *mu_vec_add(&core->boot_arena, &revocations->all) = (struct mu_core_revocation){
                 .request = requests[k],
                 .number = (core->incarnation << 32) + ++revocations->started_count,
-                .begun = core->now};
+                .started = core->now};
         }
     }
 }
 
 /* Returns when the revocation fails for lack of a guard, or NEVER. */
 static struct mu_instant
-given_up_at(const struct mu_core *core, const struct mu_core_revocation *revocation)
+failure_deadline(const struct mu_core *core, const struct mu_core_revocation *revocation)
 {
     const struct mu_core_arming *arming = &core->arming;
 
     if (!arming->is_connected) {
-        return mu_instant_after(revocation->begun, ABSENT_MS);
+        return mu_instant_after(revocation->started, ABSENT_MS);
     }
     return arming->asked.ms == INT64_MAX ? MU_INSTANT_NEVER
                                          : mu_instant_after(arming->asked, SILENT_MS);
@@ -91,7 +91,7 @@ proof_find(const struct mu_core *core, const struct mu_core_revocation *revocati
             return report->proofs[i];
         }
     }
-    if (!mu_instant_is_due(given_up_at(core, revocation), core->now)) {
+    if (!mu_instant_is_due(failure_deadline(core, revocation), core->now)) {
         return (struct mu_guard_proof){.verdict = MU_GUARD_WAITING};
     }
     return (struct mu_guard_proof){
@@ -107,7 +107,7 @@ result_send(struct mu_core *core, struct mu_core_revocation *revocation, const c
     struct mu_body_result body = mu_fence_lease_make_result(&revocation->request, failure);
 
     body.result.wall_ms = core->wall_ms;
-    body.result.exec_ms = core->now.ms - revocation->begun.ms;
+    body.result.exec_ms = core->now.ms - revocation->started.ms;
     revocation->is_answered = true;
     (void)mu_outbox_enqueue(core, MU_MSG_RESULT, MU_LANE_RESULT,
                             mu_body_encode(&core->scratch, mu_body_result, &body));
@@ -136,7 +136,7 @@ mu_revocation_deadline(const struct mu_core *core)
         const struct mu_core_revocation *revocation = &core->revocations.all.items[i];
 
         if (!revocation->is_answered) {
-            deadline = mu_instant_min(deadline, given_up_at(core, revocation));
+            deadline = mu_instant_min(deadline, failure_deadline(core, revocation));
         }
     }
     return deadline;

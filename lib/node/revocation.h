@@ -17,7 +17,7 @@
 struct mu_core_revocation {
     struct mu_fence_lease request;
     uint64_t number; /* For the guard. A replaced state can use an id again; this is unique. */
-    struct mu_instant begun;
+    struct mu_instant started;
     bool is_answered;
 };
 

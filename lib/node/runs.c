@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "job/prefetch.h"
 #include "node/core_private.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 
 struct mu_runs_stamp
 mu_runs_stamp_make(const struct mu_core *core)
@@ -39,7 +39,7 @@ mu_runs_offer(struct mu_runs *runs, const struct mu_job_run *run)
 void
 mu_runs_disown(struct mu_runs *runs)
 {
-    runs->begun = 0;
+    runs->last_started = 0;
     runs->prefetched = 0;
     runs->is_prefetch_over = false;
     runs->is_waiting = false;
@@ -52,7 +52,7 @@ mu_runs_disown(struct mu_runs *runs)
 }
 
 static bool
-is_own(const struct mu_core *core, const struct mu_runs *runs)
+is_local_node(const struct mu_core *core, const struct mu_runs *runs)
 {
     return runs->node_id == core->node_id;
 }
@@ -86,7 +86,7 @@ run_stop(struct mu_core *core, struct mu_runs *runs, uint64_t number)
     if (!stop_record(runs, number)) {
         return;
     }
-    if (is_own(core, runs)) {
+    if (is_local_node(core, runs)) {
         mu_core_add(core, MU_EFFECT_JOB_STOP)->job.number = number;
     } else {
         mu_remote_work_send(core, runs->node_id,
@@ -95,7 +95,7 @@ run_stop(struct mu_core *core, struct mu_runs *runs, uint64_t number)
 }
 
 bool
-mu_runs_is_spared(const struct mu_core *core, uint64_t number)
+mu_runs_is_exempt_from_stop(const struct mu_core *core, uint64_t number)
 {
     const struct mu_job_run *run = mu_job_table_find_run(&core->state.jobs, number);
     const struct mu_state_node *node = run ? mu_state_find_node(&core->state, run->node_id) : NULL;
@@ -109,7 +109,7 @@ mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last)
 {
     for (size_t i = 0; i < runs->numbers.count && runs->numbers.items[i] <= last; i++) {
         if (mu_job_table_find_run(&core->state.jobs, runs->numbers.items[i]) &&
-            !mu_runs_is_spared(core, runs->numbers.items[i])) {
+            !mu_runs_is_exempt_from_stop(core, runs->numbers.items[i])) {
             run_stop(core, runs, runs->numbers.items[i]);
         }
     }
@@ -123,7 +123,7 @@ mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resou
     const struct mu_config *config = core->state.config;
     const struct mu_jobs *jobs = &core->state.jobs;
     /* A former executor might have started the runs that this one has not begun yet. */
-    size_t inherited = is_own(core, runs) ? 0 : runs->numbers.count;
+    size_t inherited = is_local_node(core, runs) ? 0 : runs->numbers.count;
     uint32_t at = config && runs->bindings.count + inherited > 0
                       ? mu_state_find_primitive(config, resource)
                       : MU_CONFIG_NONE;
@@ -160,7 +160,7 @@ mu_runs_must_stop(const struct mu_core *core)
            state->config->options.quorum_policy != MU_QUORUM_FREEZE &&
            mu_instant_is_due(state->config->options.fencing_enabled
                                  ? mu_view_quorum_awaited(core)
-                                 : mu_instant_after(core->membership.ring_begun, MU_VIEW_MERGE_MS),
+                                 : mu_instant_after(core->membership.ring_started, MU_VIEW_MERGE_MS),
                              core->now);
 }
 
@@ -171,19 +171,19 @@ load_find(const struct mu_core *core, const struct mu_runs *runs)
 {
     const struct mu_load *own = &core->loads.own.load;
 
-    return is_own(core, runs) ? own : mu_remote_loads_find(core, runs->node_id);
+    return is_local_node(core, runs) ? own : mu_remote_loads_find(core, runs->node_id);
 }
 
 /* A run that is stopped in the same step never starts, and its task waits again. */
 static void
-run_begin(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *run,
+run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *run,
           bool is_stopping)
 {
     const struct mu_job *job = mu_job_table_find(&core->state.jobs, run->job);
-    int32_t memory_limit_mib = mu_job_scene_memory_limit_mib(&core->state, job, run->node_id,
+    int32_t memory_limit_mib = mu_job_context_memory_limit_mib(&core->state, job, run->node_id,
                                                              load_find(core, runs), &core->scratch);
 
-    if (is_own(core, runs)) {
+    if (is_local_node(core, runs)) {
         mu_core_add(core, MU_EFFECT_JOB_BEGIN)->job =
             (struct mu_effect_job){.run = mu_arena_copy(&core->scratch, run, sizeof(*run)),
                                    .job = job,
@@ -201,7 +201,7 @@ run_begin(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
     if (is_stopping) {
         run_stop(core, runs, run->number);
     }
-    runs->begun = run->number;
+    runs->last_started = run->number;
     mu_wave_add(&runs->wave, runs->arena, run->number, core->now);
     binding_remove(runs, run->number);
     if (*job->resource) {
@@ -221,8 +221,8 @@ prefetch_find(struct mu_core *core, struct mu_runs *runs)
     struct mu_job_prefetch_node node = {
         .runs = runs->numbers.items,
         .runs_count = runs->numbers.count,
-        .cpus = load ? mu_job_scene_measured_cpus(&core->state, load) : 0,
-        .started = runs->begun,
+        .cpus = load ? mu_job_context_measured_cpus(&core->state, load) : 0,
+        .started = runs->last_started,
         .finished = finished,
         .finished_count = runs->ends.count};
     struct mu_job_prefetch prefetch;
@@ -244,19 +244,19 @@ static bool
 is_admitted(struct mu_core *core, const struct mu_runs *runs)
 {
     return mu_execution_may_begin(core) &&
-           (is_own(core, runs) ? mu_arming_admit(core) : mu_remote_work_admit(core, runs->node_id));
+           (is_local_node(core, runs) ? mu_arming_admit(core) : mu_remote_work_admit(core, runs->node_id));
 }
 
 void
 mu_runs_start(struct mu_core *core, struct mu_runs *runs)
 {
     const struct mu_jobs *jobs = &core->state.jobs;
-    uint64_t begun = runs->begun;
+    uint64_t last_started = runs->last_started;
     /* A node whose loss is about to be stored must not begin what others will. */
     bool may_begin = runs->numbers.count > 0 &&
-                     runs->numbers.items[runs->numbers.count - 1] > begun &&
+                     runs->numbers.items[runs->numbers.count - 1] > last_started &&
                      !core->execution.is_fenced && core->state.is_quorate &&
-                     !mu_job_scene_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id);
+                     !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id);
     struct mu_job_prefetch prefetch =
         may_begin ? prefetch_find(core, runs) : (struct mu_job_prefetch){0};
 
@@ -266,19 +266,19 @@ mu_runs_start(struct mu_core *core, struct mu_runs *runs)
         const struct mu_job_run *run = mu_job_table_find_run(jobs, runs->numbers.items[i]);
         bool is_stopping = run->stop != MU_JOB_STOP_NONE;
 
-        if (run->number <= runs->begun) {
+        if (run->number <= runs->last_started) {
             if (is_stopping) {
                 run_stop(core, runs, run->number);
             }
         } else if (may_begin && run->number != prefetch.first && is_admitted(core, runs)) {
-            run_begin(core, runs, run,
+            run_start(core, runs, run,
                       is_stopping || (prefetch.surplus != 0 && run->number >= prefetch.surplus &&
                                       run->number >= runs->first_fresh));
         } else {
             runs->is_waiting = true;
         }
     }
-    if (runs->prefetched == 0 || runs->begun != begun) {
+    if (runs->prefetched == 0 || runs->last_started != last_started) {
         runs->prefetch_until = mu_instant_after(core->now, MU_JOB_PREFETCH_MS);
     }
     runs->prefetched = prefetch.count;
@@ -320,7 +320,7 @@ mu_runs_ended(struct mu_core *core, struct mu_runs *runs, const struct mu_event_
 static void
 end_release(struct mu_core *core, const struct mu_runs *runs, uint64_t number)
 {
-    if (is_own(core, runs)) {
+    if (is_local_node(core, runs)) {
         mu_core_add(core, MU_EFFECT_JOB_TAKEN)->job.number = number;
     } else {
         mu_remote_work_send(core, runs->node_id,

@@ -25,7 +25,7 @@ enum { MU_RUNS_ENTRIES_MAX = 256 };
 /* A run that has ended; kept until the table knows. */
 struct mu_runs_end {
     uint64_t number;
-    enum mu_job_how how;
+    enum mu_job_end_cause how;
     int32_t rc;
     char text[MU_REASON_SIZE_MAX];
     struct mu_instant at;   /* When this member learned of it. */
@@ -52,7 +52,7 @@ struct mu_runs {
     uint32_t node_id;
     uint64_t life;
     MU_VEC(uint64_t) numbers; /* The runs that the table has for this life, in order. */
-    uint64_t begun;           /* Those up to this number were begun; 0 when the state is new. */
+    uint64_t last_started;           /* Those up to this number were begun; 0 when the state is new. */
     bool is_waiting;          /* One of them could not start yet. */
     MU_VEC(uint64_t) stops;   /* Runs that were told to end. */
     MU_VEC(struct mu_runs_end) ends;
@@ -88,7 +88,7 @@ void mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last);
 
 /* Tells whether mu_runs_stop() lets the run 'number' continue: the command of a cluster update,
  * except on a remote node that would reset itself if its lease ended during a run. */
-bool mu_runs_is_spared(const struct mu_core *core, uint64_t number);
+bool mu_runs_is_exempt_from_stop(const struct mu_core *core, uint64_t number);
 /* Stops the runs that are bound to the instance 'resource', or to its group or clone. */
 void mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resource);
 

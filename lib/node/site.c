@@ -211,7 +211,7 @@ mu_site_make_terms(struct mu_arena *arena, const struct mu_site *site,
 }
 
 int64_t
-mu_site_least_ms(const struct mu_site *site, const struct mu_lease_policy *policy)
+mu_site_min_fencing_ms(const struct mu_site *site, const struct mu_lease_policy *policy)
 {
     if (policy->least_ms >= 0) {
         return policy->least_ms;

@@ -52,6 +52,6 @@ const char *mu_site_make_terms(struct mu_arena *arena, const struct mu_site *sit
                                struct mu_guard_terms *ret_terms);
 
 /* Returns how long a fencing by lease takes at least. */
-int64_t mu_site_least_ms(const struct mu_site *site, const struct mu_lease_policy *policy);
+int64_t mu_site_min_fencing_ms(const struct mu_site *site, const struct mu_lease_policy *policy);
 
 #endif /* MU_NODE_SITE_H */

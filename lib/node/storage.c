@@ -18,7 +18,7 @@
 #include "base/text.h"
 #include "job/lost.h"
 #include "node/core_private.h"
-#include "replica/remotes_kept.h"
+#include "replica/remotes_saved.h"
 #include "replica/removed.h"
 #include "replica/ticket.h"
 #include "wire/list.h"
@@ -65,7 +65,7 @@ struct kept {
     uint32_t down_count;
     struct mu_ring_id ring; /* In which that was known. */
     const char *boot_id;    /* Ring ids can repeat after a power loss. */
-    struct mu_remotes_kept remotes;
+    struct mu_remotes_saved remotes;
 };
 
 static struct mu_core_record
@@ -148,7 +148,7 @@ kept_visit(struct mu_archive *archive, struct kept *kept)
         mu_archive_text(archive, &kept->boot_id);
     }
     if (mu_archive_more(archive, kept->remotes.is_present)) {
-        mu_remotes_kept_visit(archive, &kept->remotes);
+        mu_remotes_saved_visit(archive, &kept->remotes);
     }
 }
 
@@ -509,7 +509,7 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
     if (kept && is_promise_newest(core)) {
         voters_restore(core, apply, *kept);
         if (is_last_membership_here(core)) {
-            mu_remotes_kept_restore(apply, &kept->remotes);
+            mu_remotes_saved_restore(apply, &kept->remotes);
         }
     }
 }
@@ -551,9 +551,9 @@ kept_encode(struct mu_core *core)
     uint32_t tickets = 0;
     uint32_t locks = 0;
 
-    kept->remotes = mu_remotes_kept_make(&state, &core->scratch);
+    kept->remotes = mu_remotes_saved_make(&state, &core->scratch);
     reserved = mu_removed_reserve(&state);
-    size = mu_remotes_kept_size(&kept->remotes) + reserved;
+    size = mu_remotes_saved_size(&kept->remotes) + reserved;
     while (tickets < state.tickets_count) {
         size += mu_ticket_size(&state.tickets[tickets]);
         if (size > KEPT_SIZE_MAX) {
@@ -570,7 +570,7 @@ kept_encode(struct mu_core *core)
     }
     state.tickets_count = tickets;
     state.locks_count = locks;
-    removed = mu_removed_left(&core->scratch, &core->state,
+    removed = mu_removed_list_unstopped(&core->scratch, &core->state,
                               reserved + (size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0));
     state.removed = removed.items;
     state.removed_count = removed.count;

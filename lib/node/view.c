@@ -102,7 +102,7 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     core->membership.has_ring = true;
     mu_lease_note_ring(&core->lease);
     core->membership.ring = event->ring;
-    core->membership.ring_begun = core->now;
+    core->membership.ring_started = core->now;
     if (event->is_contested) {
         core->membership.ring_contested = core->now;
     }
@@ -111,14 +111,14 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     }
     core->membership.ring_nodes_count = event->ring_nodes_count;
     members_set(core, event->members, event->members_count);
-    core->membership.has_quorum_news = core->membership.quorum_ring.node == core->membership.ring.node &&
+    core->membership.is_quorum_known = core->membership.quorum_ring.node == core->membership.ring.node &&
                             core->membership.quorum_ring.seq == core->membership.ring.seq;
     core->membership.is_objecting = false;
     core->membership.is_refusing = false;
     core->membership.is_hello_sent = false;
     core->membership.is_decided = false;
     core->membership.is_view_sent = false;
-    core->membership.is_waiting_told = false;
+    core->membership.is_waiting_logged = false;
     core->membership.hellos_count = 0;
     core->membership.excluded_count = 0;
     core->membership.objection_deadline = core->now;
@@ -148,7 +148,7 @@ gather_again(struct mu_core *core)
     }
     core->membership.is_decided = false;
     core->membership.is_hello_sent = false;
-    core->membership.is_waiting_told = false;
+    core->membership.is_waiting_logged = false;
     core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
 }
 
@@ -161,7 +161,7 @@ mu_view_group(struct mu_core *core, const struct mu_event_group *event)
     if (!core->membership.is_decided && event->joined_count > 0) {
         /* Whoever joins has not heard what was said before. */
         core->membership.is_hello_sent = false;
-        core->membership.is_waiting_told = false;
+        core->membership.is_waiting_logged = false;
     }
     if (!core->membership.is_decided) {
         /* Whoever is to announce a view now had to wait for these. */
@@ -176,7 +176,7 @@ mu_view_group(struct mu_core *core, const struct mu_event_group *event)
 void
 mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
 {
-    bool is_news = core->membership.has_quorum_news && core->membership.has_ring &&
+    bool is_news = core->membership.is_quorum_known && core->membership.has_ring &&
                    core->membership.is_quorate != event->is_quorate;
 
     if (core->membership.is_quorate && !event->is_quorate) {
@@ -192,11 +192,11 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
     core->membership.round_ms = event->round_ms;
     core->membership.quorum_ring = event->ring;
     core->membership.is_quorate = event->is_quorate;
-    core->membership.has_quorum_news = core->membership.has_ring &&
+    core->membership.is_quorum_known = core->membership.has_ring &&
                             core->membership.ring.node == event->ring.node &&
                             core->membership.ring.seq == event->ring.seq;
     /* Reloading corosync.conf restores the expected votes. */
-    if (is_news && core->membership.has_quorum_news && !event->is_quorate && core->force.is_unblocked &&
+    if (is_news && core->membership.is_quorum_known && !event->is_quorate && core->force.is_unblocked &&
         mu_apply_are_others_down(&core->state)) {
         (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
     }
@@ -216,7 +216,7 @@ mu_view_rounds_ms(const struct mu_core *core)
 struct mu_instant
 mu_view_quorum_awaited(const struct mu_core *core)
 {
-    struct mu_instant merged = mu_instant_after(core->membership.ring_begun, MU_VIEW_MERGE_MS);
+    struct mu_instant merged = mu_instant_after(core->membership.ring_started, MU_VIEW_MERGE_MS);
     struct mu_instant agreed = mu_instant_after(core->membership.quorum_lost, mu_view_rounds_ms(core));
     bool is_linked = core->membership.linked_count > core->membership.ring_nodes_count &&
                      2 * core->membership.linked_count > core->nodelist_count;
@@ -235,7 +235,7 @@ mu_view_lost(struct mu_core *core)
     core->membership.is_in_group = false;
     core->membership.is_decided = false;
     core->membership.is_refusing = false;
-    core->membership.has_quorum_news = false;
+    core->membership.is_quorum_known = false;
     core->membership.hellos_count = 0;
     core->membership.members_count = 0;
     core->phase = MU_CORE_OFFLINE;
@@ -838,7 +838,7 @@ static bool
 may_speak(const struct mu_core *core)
 {
     return core->membership.has_ring && core->membership.is_in_group &&
-           (core->membership.has_quorum_news ||
+           (core->membership.is_quorum_known ||
             (core->membership.is_objecting && !core->membership.is_decided));
 }
 
@@ -1014,7 +1014,7 @@ ring_deadline(const struct mu_core *core)
     bool is_heard = may_speak(core);
     bool is_waiting = is_heard && (!core->membership.is_decided || core->membership.is_view_sent);
 
-    if (is_waiting && core->membership.is_waiting_told && !core->membership.is_view_sent &&
+    if (is_waiting && core->membership.is_waiting_logged && !core->membership.is_view_sent &&
         mu_view_has_hello(core, core->node_id)) {
         return MU_INSTANT_NEVER; /* Only another node can help. */
     }

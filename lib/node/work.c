@@ -73,7 +73,7 @@ history_assess(const struct mu_state *state, const struct mu_state_node *node)
             continue;
         }
         if (row->node_id == node->id && !is_exempt(&row->agent)) {
-            hold = mu_evidence_hold(state, row);
+            hold = mu_evidence_get_activity(state, row);
         } else if (*row->migrate_target && !is_exempt(&row->agent) &&
                    strcmp(row->migrate_target, node->name) == 0) {
             hold = mu_safety_hold(state, node, row->op.resource);
@@ -183,7 +183,7 @@ mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node 
 
     for (uint32_t i = 0; i < history->count; i++) {
         if (history->rows[i].slot == MU_SLOT_LAST &&
-            mu_evidence_hold(state, &history->rows[i]) != MU_HOLD_NO) {
+            mu_evidence_get_activity(state, &history->rows[i]) != MU_HOLD_NO) {
             return false;
         }
     }
@@ -191,7 +191,7 @@ mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node 
 }
 
 const struct mu_map *
-mu_work_list_engaged(struct mu_arena *arena, const struct mu_state *state)
+mu_work_list_busy_nodes(struct mu_arena *arena, const struct mu_state *state)
 {
     struct mu_map *engaged = mu_arena_new(arena, struct mu_map, 1);
     struct mu_state_history_cursor cursor = {0};

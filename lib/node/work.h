@@ -25,7 +25,7 @@ enum mu_guard_work mu_work_assess(const struct mu_state *state, uint32_t node_id
 bool mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Returns the ids of the nodes that have runs, or that a live migration might have reached. */
-const struct mu_map *mu_work_list_engaged(struct mu_arena *arena, const struct mu_state *state);
+const struct mu_map *mu_work_list_busy_nodes(struct mu_arena *arena, const struct mu_state *state);
 
 /* Tells whether a resource is unmanaged or in maintenance on the node. A user can then start
  * it there without a trace in the state. */

@@ -8,7 +8,7 @@
 #include "procedure/drill_step.h"
 #include "procedure/update_step.h"
 #include "replica/apply.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 #include "replica/safety.h"
 
 enum {
@@ -205,7 +205,7 @@ function_find(const struct mu_procedure_input *input)
     /* The survivor of two nodes completes its view only when it has something to store. */
     if (!input->is_coordinator || !state->is_quorate ||
         !(state->is_complete || (has_drill && mu_apply_are_others_down(state))) ||
-        mu_job_scene_has_entry(state, MU_JOB_ENTRY_PROCEDURE, 0)) {
+        mu_job_context_has_entry(state, MU_JOB_ENTRY_PROCEDURE, 0)) {
         return NULL;
     }
     if (current->kind != MU_PROCEDURE_NONE && !has_drill &&

@@ -10,7 +10,7 @@
 #include "procedure/update_review.h"
 #include "replica/body.h"
 #include "replica/fence_lease.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 #include "replica/safety.h"
 #include "sched/sched.h"
 #include "whatif/update_failback.h"
@@ -43,7 +43,7 @@ skip_reason(const struct mu_state *state, const struct mu_state_node *node)
         return "it is no longer part of the cluster";
     }
     if (node->state == MU_NODE_STATE_UNCLEAN ||
-        mu_job_scene_is_over(state, node->id, mu_job_life(node->boot_id))) {
+        mu_job_context_has_boot_ended(state, node->id, mu_job_hash_boot_id(node->boot_id))) {
         return "it is offline";
     }
     if (mu_safety_is_said_of(state, node, "maintenance")) {
@@ -71,7 +71,7 @@ mu_update_step_select_nodes(struct mu_arena *arena, const struct mu_state *state
         const struct mu_state_node *node = mu_state_find_node_by_name(state, name);
         const char *reason = skip_reason(state, node);
 
-        if (!node || mu_job_scene_is_host(state, node->id)) {
+        if (!node || mu_job_context_is_host(state, node->id)) {
             update.nodes[update.nodes_count++] = (struct mu_update_node){
                 .name = name,
                 .phase = reason ? MU_UPDATE_NODE_SKIPPED : MU_UPDATE_NODE_PENDING,
@@ -82,7 +82,7 @@ mu_update_step_select_nodes(struct mu_arena *arena, const struct mu_state *state
 }
 
 static bool
-is_in(const struct mu_update_node *node, enum mu_update_phase phase)
+is_in_phase(const struct mu_update_node *node, enum mu_update_phase phase)
 {
     return node->phase == phase && !node->is_failed;
 }
@@ -101,7 +101,7 @@ phase_list(const struct stepping *work, enum mu_update_phase phase)
                                         .has_failback = work->next.options.has_failback};
 
     for (uint32_t i = 0; i < work->next.nodes_count; i++) {
-        if (is_in(&work->next.nodes[i], phase)) {
+        if (is_in_phase(&work->next.nodes[i], phase)) {
             names[list.nodes_count++] = work->next.nodes[i].name;
         }
     }
@@ -208,7 +208,7 @@ node_wait(struct stepping *work, struct mu_update_node *node, const char *what)
 
 /* Returns whether the node may go on. */
 static bool
-check_obey(struct stepping *work, struct mu_update_node *node, struct mu_update_plan_check check)
+check_result_apply(struct stepping *work, struct mu_update_node *node, struct mu_update_plan_check check)
 {
     if (check.state == MU_UPDATE_PLAN_FAILED) {
         node_fail(work, node, check.text);
@@ -315,7 +315,7 @@ command_await(struct stepping *work, struct mu_update_node *node)
 static bool
 has_rebooted(const struct mu_update_node *node, const struct mu_state_node *machine)
 {
-    return machine->state == MU_NODE_STATE_ACTIVE && mu_job_life(machine->boot_id) != node->life;
+    return machine->state == MU_NODE_STATE_ACTIVE && mu_job_hash_boot_id(machine->boot_id) != node->life;
 }
 
 /* The shutdown can kill the reboot command, so only an error of its own is a failure. */
@@ -423,7 +423,7 @@ obstacle_find(struct stepping *work, const char *name)
     if (node->state != MU_NODE_STATE_ACTIVE) {
         return mu_text_make(work->arena, "node \"%s\" is not online", name);
     }
-    if (mu_job_scene_is_in_maintenance(work->state, node)) {
+    if (mu_job_context_is_in_maintenance(work->state, node)) {
         return mu_text_make(work->arena, "node \"%s\" or the cluster is in maintenance", name);
     }
     return mu_update_is_drained(&work->next, name) ? work_describe(work, name) : NULL;
@@ -492,7 +492,7 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
         struct mu_update_node *node = &work->next.nodes[i];
         const struct mu_state_node *machine;
 
-        if (!is_in(node, phase) || !check_obey(work, node, check)) {
+        if (!is_in_phase(node, phase) || !check_result_apply(work, node, check)) {
             continue;
         }
         if (phase == MU_UPDATE_NODE_DRAINING && lacks_only_reboot(node)) {
@@ -502,7 +502,7 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
         machine = mu_state_find_node_by_name(work->state, node->name);
         node->is_launched = true;
         node->node_id = machine->id;
-        node->life = mu_job_life(machine->boot_id);
+        node->life = mu_job_hash_boot_id(machine->boot_id);
         node->reboot_job = 0;
         if (phase == MU_UPDATE_NODE_DRAINING) {
             node->phase = MU_UPDATE_NODE_UPDATING;
@@ -559,8 +559,8 @@ phase_finish(struct stepping *work, enum mu_update_phase phase, mu_update_return
     for (uint32_t i = 0; i < work->next.nodes_count; i++) {
         struct mu_update_node *node = &work->next.nodes[i];
 
-        if (is_in(node, phase) &&
-            check_obey(work, node,
+        if (is_in_phase(node, phase) &&
+            check_result_apply(work, node,
                        is_late || all.state == MU_UPDATE_PLAN_FAILED
                            ? check(work->arena, list.snapshot, &node->name, 1)
                            : all) &&
@@ -604,7 +604,7 @@ failback_report(struct stepping *work, struct mu_update_plan_input list)
     for (uint32_t i = 0; i < list.nodes_count; i++) {
         struct mu_update_node *node = node_get(work, list.nodes[i]);
 
-        node->reason = mu_update_failback_describe_rest(&now, node->name, &node->returns);
+        node->reason = mu_update_failback_describe_remaining(&now, node->name, &node->returns);
         node->returns = (struct mu_update_services){0};
     }
 }
@@ -630,7 +630,7 @@ done_review(struct stepping *work)
     for (uint32_t i = 0; i < work->next.nodes_count; i++) {
         const struct mu_update_node *node = &work->next.nodes[i];
 
-        if (is_in(node, MU_UPDATE_NODE_DONE) && is_online(work->state, node)) {
+        if (is_in_phase(node, MU_UPDATE_NODE_DONE) && is_online(work->state, node)) {
             names[count++] = node->name;
         }
     }
@@ -704,8 +704,8 @@ force_review(struct stepping *work)
     }
     next->state = MU_UPDATE_PAUSED;
     for (uint32_t i = 0; i < next->nodes_count; i++) {
-        if (is_in(&next->nodes[i], MU_UPDATE_NODE_DRAINING) ||
-            is_in(&next->nodes[i], MU_UPDATE_NODE_UPDATING)) {
+        if (is_in_phase(&next->nodes[i], MU_UPDATE_NODE_DRAINING) ||
+            is_in_phase(&next->nodes[i], MU_UPDATE_NODE_UPDATING)) {
             node_fail(work, &next->nodes[i], cause);
         }
     }
@@ -738,7 +738,7 @@ update_abort(struct stepping *work)
     for (uint32_t i = 0; i < next->nodes_count; i++) {
         const struct mu_update_node *node = &next->nodes[i];
 
-        if (is_in(node, MU_UPDATE_NODE_REBOOTING) && is_online(work->state, node)) {
+        if (is_in_phase(node, MU_UPDATE_NODE_REBOOTING) && is_online(work->state, node)) {
             return;
         }
     }
@@ -811,7 +811,7 @@ mu_update_step_is_due(const struct mu_state *state)
     const struct mu_update *update = &state->jobs.update;
 
     if (!mu_update_is_open(update) || !state->is_quorate || !state->is_complete ||
-        mu_job_scene_has_entry(state, MU_JOB_ENTRY_UPDATE, 0)) {
+        mu_job_context_has_entry(state, MU_JOB_ENTRY_UPDATE, 0)) {
         return false;
     }
     if (update->state == MU_UPDATE_RUNNING) {

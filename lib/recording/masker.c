@@ -53,7 +53,7 @@ add_number(struct mu_masker *masker, const char *value, const char *masked, stru
 /* A weak password, or a flag such as use_password=true, can equal a score, a boolean or a part of
  * a node name. Masking those would show another cluster, and give the password away. */
 static bool
-steers_cluster(const char *name, const char *value)
+affects_scheduling(const char *name, const char *value)
 {
     int64_t ms;
     int32_t score;
@@ -76,7 +76,7 @@ mu_masker_mask_value(struct mu_masker *masker, const char *name, const char *val
         mu_secret_values_add(masker->arena, masker->secrets, value);
         return add_number(masker, value, MU_NAMES_HIDDEN, arena);
     }
-    if (steers_cluster(name, value)) {
+    if (affects_scheduling(name, value)) {
         return value;
     }
     return add_number(masker, value, mu_masker_mask_text(masker, value, arena), arena);
@@ -97,7 +97,7 @@ mask_attribute(struct mu_masker *masker, struct mu_doc_element *element, unsigne
         mu_secret_values_add(arena, &found, value);
         masked = MU_NAMES_HIDDEN;
     } else if (mu_names_is_among(name, "value description options run-command") &&
-               !steers_cluster(key, value)) {
+               !affects_scheduling(key, value)) {
         masked = mu_secret_values_mask(arena, masker->secrets, masked);
     }
     for (size_t i = 0; i < found.count; i++) {

@@ -40,11 +40,11 @@ text_json(const char *text)
 }
 
 json_t *
-mu_observation_of_role(const struct mu_sight *sight)
+mu_observation_of_role(const struct mu_status_context *context)
 {
-    return json_pack("{s:i, s:I, s:I, s:b, s:b}", "phase", (int)sight->phase, "node_id",
-                     (json_int_t)sight->node_id, "coordinator", (json_int_t)sight->coordinator,
-                     "quorate", sight->is_quorate, "idle", sight->is_idle);
+    return json_pack("{s:i, s:I, s:I, s:b, s:b}", "phase", (int)context->phase, "node_id",
+                     (json_int_t)context->node_id, "coordinator", (json_int_t)context->coordinator,
+                     "quorate", context->is_quorate, "idle", context->is_idle);
 }
 
 static json_t *
@@ -60,12 +60,12 @@ tolerance_json(const struct mu_resilience_answer *answer)
 }
 
 json_t *
-mu_observation_of_daemon(const struct mu_sight *sight)
+mu_observation_of_daemon(const struct mu_status_context *context)
 {
     json_t *splits = json_array();
 
-    for (uint32_t i = 0; sight->splits && i < sight->splits->count; i++) {
-        const struct mu_core_split *split = &sight->splits->items[i];
+    for (uint32_t i = 0; context->splits && i < context->splits->count; i++) {
+        const struct mu_core_split *split = &context->splits->items[i];
 
         (void)json_array_append_new(splits,
                                     json_pack("{s:I, s:I, s:b}", "node_id",
@@ -74,26 +74,26 @@ mu_observation_of_daemon(const struct mu_sight *sight)
                                               split->needs_review));
     }
     return json_pack("{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o}", "lease_expired",
-                     sight->is_deaf, "trouble", text_json(sight->trouble), "outdated_id",
-                     (json_int_t)sight->outdated_id, "unsupported", text_json(sight->unsupported),
-                     "awaited", text_json(sight->awaited), "cluster",
-                     text_json(sight->cluster_name), "splits", splits, "takeover", "node_id",
-                     (json_int_t)sight->takeover.remote_id, "view",
-                     (json_int_t)sight->takeover.view, "wall_ms",
-                     (json_int_t)sight->takeover.wall_ms, "tolerance",
-                     tolerance_json(sight->outlook));
+                     context->is_lease_expired, "trouble", text_json(context->trouble), "outdated_id",
+                     (json_int_t)context->outdated_id, "unsupported", text_json(context->unsupported),
+                     "awaited", text_json(context->awaited), "cluster",
+                     text_json(context->cluster_name), "splits", splits, "takeover", "node_id",
+                     (json_int_t)context->takeover.remote_id, "view",
+                     (json_int_t)context->takeover.view, "wall_ms",
+                     (json_int_t)context->takeover.wall_ms, "tolerance",
+                     tolerance_json(context->outlook));
 }
 
 struct mu_digest
-mu_observation_digest_daemon(const struct mu_sight *sight)
+mu_observation_digest_daemon(const struct mu_status_context *context)
 {
     static const struct mu_resilience_answer none;
-    const struct mu_resilience_answer *answer = sight->outlook ? sight->outlook : &none;
-    const char *const texts[] = {sight->trouble,      sight->unsupported, sight->awaited,
-                                 sight->cluster_name, answer->text,       answer->figure};
-    const uint64_t numbers[] = {sight->is_deaf,        sight->outdated_id,
-                                sight->takeover.view,  (uint64_t)sight->takeover.wall_ms,
-                                answer->tolerates,     sight->takeover.remote_id,
+    const struct mu_resilience_answer *answer = context->outlook ? context->outlook : &none;
+    const char *const texts[] = {context->trouble,      context->unsupported, context->awaited,
+                                 context->cluster_name, answer->text,       answer->figure};
+    const uint64_t numbers[] = {context->is_lease_expired,        context->outdated_id,
+                                context->takeover.view,  (uint64_t)context->takeover.wall_ms,
+                                answer->tolerates,     context->takeover.remote_id,
                                 answer->nodes,         answer->lost_nodes,
                                 answer->lost_pairs,    answer->is_current};
     struct mu_digest digest = mu_digest_of(numbers, sizeof(numbers));
@@ -102,8 +102,8 @@ mu_observation_digest_daemon(const struct mu_sight *sight)
         digest = mu_digest_keyed(digest, texts[i] ? texts[i] : "",
                                  texts[i] ? strlen(texts[i]) + 1 : 0);
     }
-    for (uint32_t i = 0; sight->splits && i < sight->splits->count; i++) {
-        const struct mu_core_split *split = &sight->splits->items[i];
+    for (uint32_t i = 0; context->splits && i < context->splits->count; i++) {
+        const struct mu_core_split *split = &context->splits->items[i];
 
         digest = mu_digest_join(digest, (struct mu_digest){split->node_id, (uint64_t)split->wall_ms});
         digest = mu_digest_keyed(digest, &split->needs_review, sizeof(split->needs_review));
@@ -112,9 +112,9 @@ mu_observation_digest_daemon(const struct mu_sight *sight)
 }
 
 json_t *
-mu_observation_of_readings(const struct mu_sight *sight, const json_t *known)
+mu_observation_of_readings(const struct mu_status_context *context, const json_t *known)
 {
-    struct mu_readings all = sight->readings;
+    struct mu_readings all = context->readings;
     json_t *fields = json_object();
 
     for (size_t i = 0; i < READINGS_COUNT; i++) {
@@ -163,18 +163,18 @@ read_splits(const json_t *json, struct mu_arena *arena)
     return splits;
 }
 
-struct mu_sight
+struct mu_status_context
 mu_observation_read(const json_t *fields, struct mu_arena *arena)
 {
     const json_t *takeover = json_object_get(fields, "takeover");
     uint64_t phase = (uint64_t)mu_field_number(fields, "phase");
-    struct mu_sight sight = {
+    struct mu_status_context context = {
         .phase = phase <= MU_CORE_ENDED ? (enum mu_core_phase)phase : MU_CORE_BOOTING,
         .node_id = (uint32_t)mu_field_number(fields, "node_id"),
         .coordinator = (uint32_t)mu_field_number(fields, "coordinator"),
         .is_quorate = json_is_true(json_object_get(fields, "quorate")),
         .is_idle = json_is_true(json_object_get(fields, "idle")),
-        .is_deaf = json_is_true(json_object_get(fields, "lease_expired")),
+        .is_lease_expired = json_is_true(json_object_get(fields, "lease_expired")),
         .trouble = mu_field_text(fields, "trouble"),
         .outdated_id = (uint32_t)mu_field_number(fields, "outdated_id"),
         .unsupported = mu_field_text(fields, "unsupported"),
@@ -189,9 +189,9 @@ mu_observation_read(const json_t *fields, struct mu_arena *arena)
     for (size_t i = 0; i < READINGS_COUNT; i++) {
         const json_t *value = json_object_get(fields, readings[i].name);
 
-        *find_reading(&sight.readings, i) = json_is_null(value) ? NULL : value;
+        *find_reading(&context.readings, i) = json_is_null(value) ? NULL : value;
     }
-    return sight;
+    return context;
 }
 
 struct mu_span

@@ -13,54 +13,54 @@ mu_past_open(struct mu_past *past, const struct mu_player *player, int64_t wall_
     past->sight.wall_ms = wall_ms;
 }
 
-static const struct mu_sight *
+static const struct mu_status_context *
 with_plan(struct mu_past *past)
 {
-    struct mu_sight *sight = &past->sight;
+    struct mu_status_context *context = &past->sight;
 
-    if (!sight->plan && sight->state->config) {
-        sight->snapshot =
-            mu_state_make_snapshot(sight->state, sight->coordinator, sight->wall_ms, past->arena);
-        sight->plan =
-            mu_annotate_plan(past->arena, sight->snapshot, sight->is_idle ? MU_SCHED_IDLE : 0);
+    if (!context->plan && context->state->config) {
+        context->snapshot =
+            mu_state_make_snapshot(context->state, context->coordinator, context->wall_ms, past->arena);
+        context->plan =
+            mu_annotate_plan(past->arena, context->snapshot, context->is_idle ? MU_SCHED_IDLE : 0);
     }
-    return sight;
+    return context;
 }
 
 static json_t *
 make_status(struct mu_past *past)
 {
-    struct mu_sight sight = *with_plan(past);
+    struct mu_status_context context = *with_plan(past);
     struct mu_origins origins = {0};
 
-    if (sight.snapshot) {
-        struct mu_overrides overrides = mu_override_list(past->arena, sight.state->config);
+    if (context.snapshot) {
+        struct mu_overrides overrides = mu_override_list(past->arena, context.state->config);
 
-        origins = mu_origin_find(past->arena, past->arena, sight.state, &overrides, &origins);
-        sight.origins = &origins;
+        origins = mu_origin_find(past->arena, past->arena, context.state, &overrides, &origins);
+        context.origins = &origins;
     }
-    return mu_show_status(&sight, past->arena);
+    return mu_show_status(&context, past->arena);
 }
 
 json_t *
 mu_past_answer(struct mu_past *past, const char *name, struct mu_errbuf *err)
 {
-    const struct mu_sight *sight = &past->sight;
+    const struct mu_status_context *context = &past->sight;
     json_t *result = NULL;
 
     if (strcmp(name, "status") == 0) {
         result = make_status(past);
     } else if (strcmp(name, "nodes") == 0) {
-        result = mu_show_nodes(sight, past->arena);
+        result = mu_show_nodes(context, past->arena);
     } else if (strcmp(name, "plan") == 0) {
         result = mu_show_plan(with_plan(past), past->arena);
     } else if (strcmp(name, "cib") == 0) {
         result = mu_show_cib(with_plan(past), true, past->arena);
     } else if (strcmp(name, "revisions") == 0) {
-        result = mu_show_revisions(sight->state);
+        result = mu_show_revisions(context->state);
     } else if (strcmp(name, "jobs") == 0) {
-        result = mu_show_jobs(sight->state, &(struct mu_show_jobs_call){.user = past->user},
-                              sight->wall_ms, past->arena);
+        result = mu_show_jobs(context->state, &(struct mu_show_jobs_call){.user = past->user},
+                              context->wall_ms, past->arena);
     } else {
         mu_errbuf_set(err, "request \"%s\" is not supported for a past time; expected one of: %s",
                       name, MU_PAST_REQUESTS);
@@ -72,9 +72,9 @@ mu_past_answer(struct mu_past *past, const char *name, struct mu_errbuf *err)
         return NULL;
     }
     (void)json_object_set_new(result, "recorded",
-                              json_pack("{s:o, s:s?, s:I, s:b}", "at", mu_show_time(sight->wall_ms),
-                                        "node", mu_show_node(sight->state, sight->node_id),
-                                        "position", (json_int_t)sight->state->position, "redacted",
+                              json_pack("{s:o, s:s?, s:I, s:b}", "at", mu_show_time(context->wall_ms),
+                                        "node", mu_show_node(context->state, context->node_id),
+                                        "position", (json_int_t)context->state->position, "redacted",
                                         past->is_redacted));
     return result;
 }

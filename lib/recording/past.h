@@ -7,7 +7,7 @@
  * Invariant: the results come from the functions of lib/show that answer live requests. */
 
 #include "recording/player.h"
-#include "show/sight.h"
+#include "show/status_context.h"
 
 /* The requests that can be answered. */
 #define MU_PAST_REQUESTS "status nodes plan cib revisions jobs"
@@ -16,7 +16,7 @@ struct mu_past {
     struct mu_arena *arena;
     const char *user; /* Sees the commands only of own jobs; null: of all. */
     bool is_redacted; /* Secrets were removed from the recording. */
-    struct mu_sight sight;
+    struct mu_status_context sight;
 };
 
 /* Sets the sight to the state of 'player' at 'wall_ms'. It borrows from the player. */

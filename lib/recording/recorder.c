@@ -117,8 +117,8 @@ static void
 add_role(struct mu_recorder *recorder)
 {
     const struct mu_core *core = recorder->core;
-    const struct mu_sight *old = &recorder->role;
-    const struct mu_sight role = {.phase = mu_core_get_phase(core),
+    const struct mu_status_context *old = &recorder->role;
+    const struct mu_status_context role = {.phase = mu_core_get_phase(core),
                                   .node_id = mu_core_get_node_id(core),
                                   .coordinator = mu_core_get_coordinator(core),
                                   .is_quorate = mu_core_is_quorate(core),
@@ -164,7 +164,7 @@ add_message(struct mu_recorder *recorder, struct mu_applied_message message)
 
 /* Moves the stamp to 'wall_ms'. A jump ends the segment: what happened in between is unknown. */
 static void
-advance(struct mu_recorder *recorder, int64_t wall_ms)
+timestamp_advance(struct mu_recorder *recorder, int64_t wall_ms)
 {
     bool is_jump =
         wall_ms > recorder->stamp_ms + GAP_MS || wall_ms < recorder->stamp_ms - STEP_BACK_MS;
@@ -179,7 +179,7 @@ advance(struct mu_recorder *recorder, int64_t wall_ms)
 
 /* A checkpoint takes time from a recovery, so it waits longer while the cluster is busy. */
 static size_t
-checkpoint_patience(const struct mu_recorder *recorder)
+checkpoint_delay_factor(const struct mu_recorder *recorder)
 {
     return recorder->role.phase == MU_CORE_ACTIVE && !recorder->role.is_idle ? BUSY_FACTOR : 1;
 }
@@ -192,7 +192,7 @@ segment_open(struct mu_recorder *recorder)
 
     if (recorder->is_open || (recorder->stamp_ms >= recorder->failed_ms &&
                               recorder->stamp_ms - recorder->failed_ms <
-                                  (int64_t)(RETRY_MS * checkpoint_patience(recorder)))) {
+                                  (int64_t)(RETRY_MS * checkpoint_delay_factor(recorder)))) {
         return;
     }
     bytes = mu_state_encode(state, &recorder->arena);
@@ -211,7 +211,7 @@ mu_recorder_step(struct mu_recorder *recorder, int64_t wall_ms)
     const struct mu_applied *applied = mu_applied_get(recorder->core);
     bool is_change = applied->is_replaced;
 
-    advance(recorder, wall_ms);
+    timestamp_advance(recorder, wall_ms);
     if (recorder->is_open && applied->is_replaced) {
         batch_emit(recorder, true);
     }
@@ -239,28 +239,28 @@ mu_recorder_adjust_time(const struct mu_recorder *recorder, int64_t wall_ms)
 }
 
 void
-mu_recorder_observe(struct mu_recorder *recorder, const struct mu_sight *sight)
+mu_recorder_observe(struct mu_recorder *recorder, const struct mu_status_context *context)
 {
-    const struct mu_digest digest = mu_observation_digest_daemon(sight);
+    const struct mu_digest digest = mu_observation_digest_daemon(context);
 
-    advance(recorder, sight->wall_ms);
+    timestamp_advance(recorder, context->wall_ms);
     if (!mu_digest_is_equal(digest, recorder->daemon_digest)) {
         recorder->daemon_digest = digest;
-        add_changed_fields(recorder, mu_observation_of_daemon(sight));
+        add_changed_fields(recorder, mu_observation_of_daemon(context));
     }
-    if (sight->readings.version != recorder->readings_version) {
-        recorder->readings_version = sight->readings.version;
-        add_changed_fields(recorder, mu_observation_of_readings(sight, recorder->observed));
+    if (context->readings.version != recorder->readings_version) {
+        recorder->readings_version = context->readings.version;
+        add_changed_fields(recorder, mu_observation_of_readings(context, recorder->observed));
     }
     segment_open(recorder);
-    advance(recorder, sight->wall_ms + 1);
+    timestamp_advance(recorder, context->wall_ms + 1);
 }
 
 void
 mu_recorder_flush(struct mu_recorder *recorder, int64_t wall_ms)
 {
-    advance(recorder, wall_ms);
-    if (recorder->cost > recorder->cost_max * checkpoint_patience(recorder)) {
+    timestamp_advance(recorder, wall_ms);
+    if (recorder->cost > recorder->cost_max * checkpoint_delay_factor(recorder)) {
         mu_recorder_close(recorder, wall_ms);
     }
     segment_open(recorder);
@@ -273,7 +273,7 @@ mu_recorder_flush(struct mu_recorder *recorder, int64_t wall_ms)
 void
 mu_recorder_close(struct mu_recorder *recorder, int64_t wall_ms)
 {
-    advance(recorder, wall_ms);
+    timestamp_advance(recorder, wall_ms);
     if (recorder->is_open) {
         add_digest(recorder, mu_state_digest(mu_core_get_state(recorder->core), &recorder->arena));
         batch_emit(recorder, true);

@@ -11,7 +11,7 @@
  * Invariant: within a segment time never goes back, and a change is stamped later than any status
  * that did not show it. */
 
-#include "show/sight.h"
+#include "show/status_context.h"
 #include "wire/writer.h"
 
 /* The longest time between two flushes. After a much longer pause, the recording has a gap. */
@@ -44,7 +44,7 @@ struct mu_recorder {
     bool has_change;     /* Since that digest, more than time has passed. */
     size_t cost;         /* Of replaying the segment, in bytes of equivalent work. */
     size_t cost_max;
-    struct mu_sight role; /* The fields of mu_observation_of_role() as last recorded. */
+    struct mu_status_context role; /* The fields of mu_observation_of_role() as last recorded. */
     struct mu_digest daemon_digest; /* As mu_observation_digest_daemon() last returned it. */
     uint64_t readings_version;
     json_t *observed; /* All fields as last recorded. */
@@ -60,8 +60,8 @@ bool mu_recorder_step(struct mu_recorder *recorder, int64_t wall_ms);
  * the stamps are a few milliseconds ahead of the clock, and the status must not precede them. */
 int64_t mu_recorder_adjust_time(const struct mu_recorder *recorder, int64_t wall_ms);
 
-/* Records what has changed in 'sight', which a client might have been shown. */
-void mu_recorder_observe(struct mu_recorder *recorder, const struct mu_sight *sight);
+/* Records what has changed in 'context', which a client might have been shown. */
+void mu_recorder_observe(struct mu_recorder *recorder, const struct mu_status_context *context);
 
 /* Emits the pending entries, even if there are none. */
 void mu_recorder_flush(struct mu_recorder *recorder, int64_t wall_ms);

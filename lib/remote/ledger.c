@@ -23,7 +23,7 @@ run_remove(struct mu_ledger *ledger, struct mu_ledger_run *run)
 }
 
 static bool
-is_over(const struct mu_work *sync, uint64_t number)
+is_run_finished(const struct mu_work *sync, uint64_t number)
 {
     for (uint32_t i = 0; i < sync->open_count; i++) {
         if (sync->open[i] == number) {
@@ -41,7 +41,7 @@ sync_receive(struct mu_ledger *ledger, const struct mu_work *sync, struct mu_are
     for (size_t i = ledger->runs.count; i-- > 0;) {
         struct mu_ledger_run *run = &ledger->runs.items[i];
 
-        if (!is_over(sync, run->number)) {
+        if (!is_run_finished(sync, run->number)) {
             continue;
         }
         *mu_vec_add(scratch, &actions.list) = (struct mu_ledger_action){

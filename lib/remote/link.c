@@ -69,7 +69,7 @@ terms_visit(struct mu_archive *archive, struct mu_link_terms *terms)
 }
 
 static struct mu_span
-rest_read(struct mu_archive *archive)
+remainder_read(struct mu_archive *archive)
 {
     struct mu_reader *reader = archive->reader;
     struct mu_span rest = {.data = mu_arena_copy(archive->arena, reader->data, reader->size),
@@ -168,7 +168,7 @@ run_visit(struct mu_archive *archive, struct mu_link_do *run)
     require(archive,
             *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);
     if (archive->reader) {
-        request->replica_key = rest_read(archive);
+        request->replica_key = remainder_read(archive);
     } else if (request->replica_key.size > 0) {
         mu_writer_raw(archive->writer, request->replica_key.data, request->replica_key.size);
     }

@@ -47,7 +47,7 @@ mu_remote_free(struct mu_remote *remote)
 }
 
 struct mu_remote_effect *
-mu_remote_add(struct mu_remote *remote, enum mu_remote_effect_type type)
+mu_remote_add_effect(struct mu_remote *remote, enum mu_remote_effect_type type)
 {
     struct mu_remote_effect *effect = mu_vec_add(&remote->scratch, &remote->effects);
 
@@ -58,7 +58,7 @@ mu_remote_add(struct mu_remote *remote, enum mu_remote_effect_type type)
 void
 mu_remote_trace(struct mu_remote *remote, enum mu_trace_level level, const char *format, ...)
 {
-    struct mu_remote_effect *effect = mu_remote_add(remote, MU_REMOTE_EFFECT_TRACE);
+    struct mu_remote_effect *effect = mu_remote_add_effect(remote, MU_REMOTE_EFFECT_TRACE);
     va_list args;
 
     effect->trace.level = level;
@@ -71,7 +71,7 @@ mu_remote_trace(struct mu_remote *remote, enum mu_trace_level level, const char 
 static void
 frame_send(struct mu_remote *remote, uint64_t id, const struct mu_link_frame *frame)
 {
-    mu_remote_add(remote, MU_REMOTE_EFFECT_SEND)->link =
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_SEND)->link =
         (struct mu_remote_link){.id = id, .bytes = mu_link_frame_encode(&remote->scratch, frame)};
 }
 
@@ -91,10 +91,10 @@ holder_drop(struct mu_remote *remote)
 }
 
 void
-mu_remote_hang_up(struct mu_remote *remote)
+mu_remote_disconnect(struct mu_remote *remote)
 {
     if (remote->holder.id != 0) {
-        mu_remote_add(remote, MU_REMOTE_EFFECT_CLOSE)->link.id = remote->holder.id;
+        mu_remote_add_effect(remote, MU_REMOTE_EFFECT_CLOSE)->link.id = remote->holder.id;
         holder_drop(remote);
     }
 }
@@ -130,7 +130,7 @@ caller_find(struct mu_remote *remote, uint64_t id)
 static void
 caller_close(struct mu_remote *remote, struct mu_remote_caller *caller)
 {
-    mu_remote_add(remote, MU_REMOTE_EFFECT_CLOSE)->link.id = caller->id;
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_CLOSE)->link.id = caller->id;
     caller->id = 0;
 }
 
@@ -177,7 +177,7 @@ take_validate(struct mu_remote *remote, const struct mu_link_take *take)
 {
     const struct mu_remote_holder *holder = &remote->holder;
     struct mu_arena *arena = &remote->scratch;
-    bool is_held = holder->node[0] && remote->now.ms - holder->heard.ms < PRECEDENCE_MS;
+    bool is_held = holder->node[0] && remote->now.ms - holder->last_received.ms < PRECEDENCE_MS;
 
     if (take->version_min > MU_LINK_VERSION || take->version_max < MU_LINK_VERSION_MIN) {
         return mu_text_make(
@@ -229,13 +229,13 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
                                                       .terms = mu_remote_lease_get_terms(remote)}};
 
     mu_remote_send(remote, &(struct mu_link_frame){.type = MU_LINK_MOVED});
-    mu_remote_hang_up(remote);
+    mu_remote_disconnect(remote);
     if (!remote->cluster) {
         remote->cluster = mu_arena_strdup(&remote->own, take->cluster);
-        mu_remote_add(remote, MU_REMOTE_EFFECT_BIND)->text = remote->cluster;
+        mu_remote_add_effect(remote, MU_REMOTE_EFFECT_BIND)->text = remote->cluster;
     }
     *holder = (struct mu_remote_holder){
-        .version = version, .id = caller->id, .link = take->link, .heard = remote->now};
+        .version = version, .id = caller->id, .link = take->link, .last_received = remote->now};
     (void)mu_text_format(holder->node, sizeof(holder->node), "%s", take->node);
     (void)mu_text_format(holder->executor, sizeof(holder->executor), "%s", take->executor);
     caller->id = 0;
@@ -246,7 +246,7 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
     if (remote->is_leaving) {
         mu_remote_send(remote, &(struct mu_link_frame){.type = MU_LINK_LEAVE});
     }
-    mu_remote_add(remote, MU_REMOTE_EFFECT_TAKEN)->taken = *take;
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_TAKEN)->taken = *take;
 }
 
 static void
@@ -284,11 +284,11 @@ holder_dispatch(struct mu_remote *remote, struct mu_link_frame *frame)
         mu_remote_trace(remote, MU_TRACE_INFO, "cluster node \"%s\" has stopped the connection",
                         remote->holder.executor);
         remote->holder.is_released = true;
-        mu_remote_hang_up(remote);
+        mu_remote_disconnect(remote);
         return true;
     case MU_LINK_JOB:
     case MU_LINK_ANSWER:
-        mu_remote_add(remote,
+        mu_remote_add_effect(remote,
                       frame->type == MU_LINK_JOB ? MU_REMOTE_EFFECT_JOB : MU_REMOTE_EFFECT_ANSWER)
             ->call = (struct mu_remote_call){.number = frame->number, .bytes = frame->payload};
         return true;
@@ -318,14 +318,14 @@ frame_receive(struct mu_remote *remote, const struct mu_remote_link *link)
     if (link->id != remote->holder.id) {
         return;
     }
-    remote->holder.heard = remote->now;
+    remote->holder.last_received = remote->now;
     if (!mu_link_frame_decode(&remote->scratch, link->bytes, &frame) ||
         !holder_dispatch(remote, &frame)) {
         mu_remote_trace(remote, MU_TRACE_ERROR,
                         "closing the connection: cluster node \"%s\" sent an invalid frame; check "
                         "that both run a supported version of Muster",
                         remote->holder.executor);
-        mu_remote_hang_up(remote);
+        mu_remote_disconnect(remote);
     }
 }
 
@@ -369,7 +369,7 @@ leave_deadline(const struct mu_remote *remote)
     if (holder->is_released || !remote->lease.memory.is_holding) {
         return since;
     }
-    return mu_instant_after(holder->heard.ms > since.ms ? holder->heard : since, LEAVE_ALONE_MS);
+    return mu_instant_after(holder->last_received.ms > since.ms ? holder->last_received : since, LEAVE_ALONE_MS);
 }
 
 static void
@@ -384,9 +384,9 @@ leave_finish(struct mu_remote *remote)
                         remote->holder.id != 0 ? "timed out moving them"
                                                : "no cluster node is connected");
     }
-    mu_remote_hang_up(remote);
+    mu_remote_disconnect(remote);
     mu_remote_lease_leave(remote);
-    mu_remote_add(remote, MU_REMOTE_EFFECT_EXIT)->exit_code = is_clean ? 0 : 1;
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_EXIT)->exit_code = is_clean ? 0 : 1;
     remote->has_ended = true;
 }
 
@@ -452,11 +452,11 @@ consider(struct mu_remote *remote)
             caller_close(remote, &remote->callers[i]);
         }
     }
-    if (holder->id != 0 && remote->now.ms - holder->heard.ms >= SILENCE_MS) {
+    if (holder->id != 0 && remote->now.ms - holder->last_received.ms >= SILENCE_MS) {
         mu_remote_trace(remote, MU_TRACE_WARNING,
                         "lost the connection to cluster node \"%s\": nothing received for %lld s",
                         holder->executor, (long long)(SILENCE_MS / 1000));
-        mu_remote_hang_up(remote);
+        mu_remote_disconnect(remote);
     }
     mu_remote_lease_consider(remote);
     if (holder->id != 0 && mu_instant_is_due(holder->beat_due, remote->now)) {

@@ -27,16 +27,16 @@ mu_remote_lease_get_terms(const struct mu_remote *remote)
 }
 
 static void
-remember(struct mu_remote *remote)
+state_save(struct mu_remote *remote)
 {
-    mu_remote_add(remote, MU_REMOTE_EFFECT_REMEMBER)->memory = remote->lease.memory;
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_REMEMBER)->memory = remote->lease.memory;
 }
 
 static void
 reset(struct mu_remote *remote, const char *cause)
 {
     mu_remote_trace(remote, MU_TRACE_ERROR, "self-fencing: %s; resetting this node", cause);
-    mu_remote_add(remote, MU_REMOTE_EFFECT_RESET)->text = cause;
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_RESET)->text = cause;
     remote->has_ended = true;
 }
 
@@ -47,7 +47,7 @@ watchdog_open(struct mu_remote *remote, int64_t timeout_ms, bool is_running)
 
     lease->is_opening = true;
     lease->is_running = is_running;
-    mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_OPEN)->watchdog = (struct mu_remote_watchdog){
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_WATCHDOG_OPEN)->watchdog = (struct mu_remote_watchdog){
         .timeout_ms = timeout_ms, .is_running = is_running, .is_test = lease->is_testing};
 }
 
@@ -58,11 +58,11 @@ disarm(struct mu_remote *remote)
 
     if (is_armed(remote)) {
         lease->memory = (struct mu_remote_memory){.is_holding = lease->memory.is_holding};
-        remember(remote);
+        state_save(remote);
         remote->holder.beat_due = remote->now;
     }
     if (lease->is_open || lease->is_opening) {
-        (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_CLOSE);
+        (void)mu_remote_add_effect(remote, MU_REMOTE_EFFECT_WATCHDOG_CLOSE);
     }
     lease->is_open = lease->is_opening = lease->is_running = lease->is_testing = false;
 }
@@ -104,7 +104,7 @@ holding_set(struct mu_remote *remote, bool is_holding)
 {
     if (remote->lease.memory.is_holding != is_holding) {
         remote->lease.memory.is_holding = is_holding;
-        remember(remote);
+        state_save(remote);
         if (is_armed(remote)) {
             remote->holder.beat_due = remote->now;
         }
@@ -119,7 +119,7 @@ mu_remote_lease_hold(struct mu_remote *remote)
 }
 
 static void
-extend(struct mu_remote *remote, const struct mu_link_beat *grant)
+lease_extend(struct mu_remote *remote, const struct mu_link_beat *grant)
 {
     struct mu_remote_lease *lease = &remote->lease;
     int64_t end_ms = lease->beats[grant->number % MU_REMOTE_BEATS_MAX].ms + grant->terms.lease_ms;
@@ -145,7 +145,7 @@ extend(struct mu_remote *remote, const struct mu_link_beat *grant)
     }
     lease->memory.terms = terms;
     lease->memory.lease_end_ms = end_ms;
-    remember(remote);
+    state_save(remote);
 }
 
 void
@@ -166,7 +166,7 @@ mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat *bea
         lease->fault[0] = '\0';
         disarm(remote);
     } else if (lease->is_open) {
-        extend(remote, beat); /* Another timeout takes effect when the node is next armed. */
+        lease_extend(remote, beat); /* Another timeout takes effect when the node is next armed. */
     } else if (!lease->is_opening && mu_instant_is_due(lease->open_due, remote->now)) {
         watchdog_open(remote, beat->terms.watchdog_ms, false);
     }
@@ -207,14 +207,14 @@ mu_remote_lease_test(struct mu_remote *remote)
         return;
     }
     mu_remote_trace(remote, MU_TRACE_WARNING, "testing the watchdog, which resets this node");
-    mu_remote_hang_up(remote);
+    mu_remote_disconnect(remote);
     disarm(remote);
     remote->lease.is_testing = true;
     watchdog_open(remote, MU_REMOTE_LEASE_WATCHDOG_MS, false);
 }
 
 static void
-report_keep(struct mu_remote_lease *lease, const struct mu_link_watchdog *report)
+report_save(struct mu_remote_lease *lease, const struct mu_link_watchdog *report)
 {
     lease->has_report = true;
     (void)mu_text_format(lease->name, sizeof(lease->name), "%s", report->name);
@@ -232,7 +232,7 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
         return;
     }
     if (event->report) {
-        report_keep(lease, event->report);
+        report_save(lease, event->report);
     }
     lease->is_refused = event->is_refused;
     if (!fault && event->timeout_ms <= 0) {
@@ -240,7 +240,7 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
     }
     if (!fault) {
         if (lease->is_testing) {
-            (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_FEED);
+            (void)mu_remote_add_effect(remote, MU_REMOTE_EFFECT_WATCHDOG_FEED);
         }
         lease->is_opening = false;
         lease->is_open = true;
@@ -283,7 +283,7 @@ mu_remote_lease_expire(struct mu_remote *remote)
     }
     /* The cluster might count the node as fenced now, so work that is delayed on the link must
      * not start. */
-    mu_remote_hang_up(remote);
+    mu_remote_disconnect(remote);
     disarm(remote);
 }
 
@@ -294,14 +294,14 @@ mu_remote_lease_consider(struct mu_remote *remote)
     bool must_run = is_armed(remote) && lease->memory.is_holding;
 
     if (lease->fault[0] && is_armed(remote) && !must_run) {
-        mu_remote_hang_up(remote); /* No work that relies on the terms may arrive any more. */
+        mu_remote_disconnect(remote); /* No work that relies on the terms may arrive any more. */
         disarm(remote);
     }
     if (!lease->is_open) {
         return;
     }
     if (must_run && (!lease->is_running || mu_instant_is_due(lease->feed_due, remote->now))) {
-        (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_FEED);
+        (void)mu_remote_add_effect(remote, MU_REMOTE_EFFECT_WATCHDOG_FEED);
         if (!lease->is_running) {
             lease->covered = (struct mu_instant){0};
         } else if (lease->fed.ms != 0) {
@@ -311,7 +311,7 @@ mu_remote_lease_consider(struct mu_remote *remote)
         lease->feed_due = mu_instant_after(
             remote->now, lease->timeout_ms / 4 < FEED_MS ? lease->timeout_ms / 4 + 1 : FEED_MS);
     } else if (!must_run && lease->is_running) {
-        (void)mu_remote_add(remote, MU_REMOTE_EFFECT_WATCHDOG_STOP);
+        (void)mu_remote_add_effect(remote, MU_REMOTE_EFFECT_WATCHDOG_STOP);
     }
     lease->is_running = must_run;
 }

@@ -136,7 +136,7 @@ static void
 run_kill(struct mu_remote *remote, struct mu_remote_run *run)
 {
     run->is_killed = true;
-    mu_remote_add(remote, MU_REMOTE_EFFECT_KILL)->kill_exec_id = run->exec_id;
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_KILL)->kill_exec_id = run->exec_id;
 }
 
 void
@@ -173,7 +173,7 @@ run_start(struct mu_remote *remote, const struct mu_link_frame *order, bool is_p
                                .sequence = order->run.sequence,
                                .number = order->number,
                                .is_probe_for_stop = is_probe_for_stop};
-    mu_remote_add(remote, MU_REMOTE_EFFECT_EXEC)->exec = request;
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_EXEC)->exec = request;
 }
 
 /* A repetition gets what only the plan knew of the first run. */

@@ -27,7 +27,7 @@ struct mu_remote_holder {
     struct mu_link_number link;
     char node[MU_NAME_SIZE_MAX]; /* Empty before the first TAKE. */
     char executor[MU_NAME_SIZE_MAX];
-    struct mu_instant heard;
+    struct mu_instant last_received;
     struct mu_instant beat_due;
     uint64_t beats_count; /* Received. */
     bool is_released; /* It has ended with BYE. */
@@ -111,13 +111,13 @@ struct mu_remote {
 };
 
 /* remote.c */
-struct mu_remote_effect *mu_remote_add(struct mu_remote *remote, enum mu_remote_effect_type type);
+struct mu_remote_effect *mu_remote_add_effect(struct mu_remote *remote, enum mu_remote_effect_type type);
 MU_PRINTF(3, 4)
 void mu_remote_trace(struct mu_remote *remote, enum mu_trace_level level, const char *format, ...);
 /* Sends 'frame' to the executor, if there is one. */
 void mu_remote_send(struct mu_remote *remote, const struct mu_link_frame *frame);
 /* Closes the link of the executor, if there is one. */
-void mu_remote_hang_up(struct mu_remote *remote);
+void mu_remote_disconnect(struct mu_remote *remote);
 
 /* remote_operations.c: runs each operation once, and keeps its result. */
 void mu_remote_operations_boot(struct mu_remote *remote, const struct mu_remote_boot *boot);

@@ -45,7 +45,7 @@ static int
 lease_check(const struct mu_apply *apply, const struct mu_config *config, struct mu_errbuf *err)
 {
     const char *fault = mu_state_level(apply->state) >= MU_FEATURE_RULES_0_3
-                            ? mu_lease_judge_change(apply->scratch, config, apply->state->config)
+                            ? mu_lease_validate_change(apply->scratch, config, apply->state->config)
                             : NULL;
 
     if (fault) {
@@ -446,7 +446,7 @@ proposal_commit(struct mu_apply *apply)
     if (mu_apply_is_fencing_only(state)) {
         mu_fence_retry(state);
     }
-    mu_removed_remember(state, &former);
+    mu_removed_record(state, &former);
     mu_state_forget_durations(state);
     mu_state_forget_locks(state);
     state->config_view_epoch = state->epoch;

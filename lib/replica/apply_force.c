@@ -46,7 +46,7 @@ is_device(const struct mu_doc_element *element)
 }
 
 static bool
-is_about_fencing(const struct mu_doc *doc, const struct mu_doc_element *element)
+is_fencing_element(const struct mu_doc *doc, const struct mu_doc_element *element)
 {
     static const char *const properties[] = {
         "stonith-timeout", "stonith-action", "stonith-max-attempts",
@@ -93,7 +93,7 @@ digest_without_fencing(struct mu_span xml, struct mu_digest *ret_digest)
             mu_doc_walk(element, mu_doc_root(doc));
 
         /* Removing the successor leaves the walk where it is. */
-        if (next && is_about_fencing(whole, next)) {
+        if (next && is_fencing_element(whole, next)) {
             mu_doc_remove(mu_doc_edit(doc, next));
         } else {
             element = next;

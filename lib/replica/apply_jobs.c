@@ -16,8 +16,8 @@
 #include "job/finish.h"
 #include "replica/apply.h"
 #include "replica/feature.h"
-#include "replica/job_scene.h"
-#include "replica/job_trouble.h"
+#include "replica/job_context.h"
+#include "replica/job_health.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
 
@@ -60,12 +60,12 @@ waiting_size(const struct mu_state *state)
 
 /* Whether the node can still take what it was to be given. */
 static bool
-is_alive(const struct mu_state *state, const struct mu_job_entry *entry)
+is_node_boot_current(const struct mu_state *state, const struct mu_job_entry *entry)
 {
     const struct mu_state_node *node = mu_state_find_node(state, entry->node_id);
 
     return node && node->state == MU_NODE_STATE_ACTIVE &&
-           mu_job_life(node->boot_id) == entry->life;
+           mu_job_hash_boot_id(node->boot_id) == entry->life;
 }
 
 /* The expiry of no job changes nothing; see node/ticket_commit.h. */
@@ -100,16 +100,16 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
     case MU_JOB_ENTRY_SUBMIT:
         return mu_job_check(&entry->job, err);
     case MU_JOB_ENTRY_GRANT:
-        return is_alive(state, entry) ? 0 : -EAGAIN;
+        return is_node_boot_current(state, entry) ? 0 : -EAGAIN;
     case MU_JOB_ENTRY_END:
         return mu_job_table_find_run(&state->jobs, entry->number) ? 0 : -ENOENT;
     case MU_JOB_ENTRY_LOST:
-        return mu_job_scene_is_over(state, entry->node_id, entry->life) ? 0 : -EBUSY;
-    case MU_JOB_ENTRY_WORD:
+        return mu_job_context_has_boot_ended(state, entry->node_id, entry->life) ? 0 : -EBUSY;
+    case MU_JOB_ENTRY_CONTROL:
     case MU_JOB_ENTRY_STOP:
     case MU_JOB_ENTRY_EXPIRE:
     case MU_JOB_ENTRY_GIVE_UP:
-    case MU_JOB_ENTRY_FORGET:
+    case MU_JOB_ENTRY_REMOVE_SERIES:
     case MU_JOB_ENTRY_UPDATE:
     case MU_JOB_ENTRY_PROCEDURE:
         return 0;
@@ -305,7 +305,7 @@ entry_answer(struct mu_apply *apply, const struct mu_job_entry *entry,
         return;
     }
     if (answer->error == 0 &&
-        (entry->type == MU_JOB_ENTRY_WORD ||
+        (entry->type == MU_JOB_ENTRY_CONTROL ||
          (entry->type == MU_JOB_ENTRY_UPDATE && entry->action != MU_UPDATE_STEP))) {
         mu_state_add_request(apply->state, entry->incarnation, entry->request);
     }
@@ -366,7 +366,7 @@ late_command_find_node(struct mu_state *state, const struct mu_job_entry *entry)
     is_late = mu_update_is_command(update, run->job)
                   ? MU_ANY(node, update->nodes, update->nodes_count,
                            node->job == run->job && node->is_failed)
-                  : mu_job_trouble_is_abandoned(&state->jobs, run);
+                  : mu_job_health_is_abandoned(&state->jobs, run);
     return is_late && mu_state_level(state) >= MU_FEATURE_PROCEDURE
                ? mu_state_get_node(state, run->node_id)
                : NULL;
@@ -513,7 +513,7 @@ gated_downgrade(const struct mu_apply *apply, struct mu_job_entry *entry)
         mu_update_downgrade(&update);
         entry->update = mu_body_encode(apply->scratch, mu_update_visit, &update);
     } else {
-        entry->type = MU_JOB_ENTRY_WORD;
+        entry->type = MU_JOB_ENTRY_CONTROL;
     }
 }
 
@@ -549,7 +549,7 @@ mu_apply_procedures_downgrade(struct mu_apply *apply)
 }
 
 static struct mu_span
-span_keep(const struct mu_apply *apply, struct mu_span bytes)
+span_copy(const struct mu_apply *apply, struct mu_span bytes)
 {
     return (struct mu_span){mu_arena_copy(apply->state->arena, bytes.data, bytes.size), bytes.size};
 }
@@ -568,7 +568,7 @@ pending_downgrade(struct mu_apply *apply)
             entry.has_options) {
             mu_job_downgrade_entry(&entry);
             state->job_entries[i].type = entry.type;
-            *bytes = span_keep(apply, mu_body_encode(apply->scratch, mu_job_entry_visit, &entry));
+            *bytes = span_copy(apply, mu_body_encode(apply->scratch, mu_job_entry_visit, &entry));
         }
     }
     if (state->proposal.is_present && state->proposal.is_jobs &&
@@ -580,7 +580,7 @@ pending_downgrade(struct mu_apply *apply)
             }
         }
         state->proposal.job_batch =
-            span_keep(apply, mu_body_encode(apply->scratch, batch_visit, &batch));
+            span_copy(apply, mu_body_encode(apply->scratch, batch_visit, &batch));
     }
 }
 

@@ -135,7 +135,7 @@ mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
         return;
     }
     if (is_stopping(state, node)) {
-        mu_apply_remote_doubt_lease(apply, node);
+        mu_apply_remote_distrust_lease(apply, node);
     }
     ops_cancel(apply, node->executor_id, node->id);
     migration_convert(state, node);
@@ -145,7 +145,7 @@ mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
         const struct mu_state_history *row =
             mu_evidence_find_last(state, state->members[i].node_id, node->name);
 
-        if (row && mu_evidence_hold(state, row) == MU_HOLD_YES) {
+        if (row && mu_evidence_get_activity(state, row) == MU_HOLD_YES) {
             stopped_write(state, row->node_id, node);
         }
     }
@@ -175,7 +175,7 @@ loss_pause_ms(const struct mu_state *state, const struct mu_state_node *node,
         return cause == MU_LINK_CAUSE_MISBEHAVED ? RETRY_MISBEHAVED_MS : 0;
     }
     /* The other half keeps taking it. A longer pause would risk the lease if that half fails. */
-    if (held_ms < CONTESTED_MS && state->is_quorate && !mu_remotes_is_decisive(state) &&
+    if (held_ms < CONTESTED_MS && state->is_quorate && !mu_remotes_has_sole_quorum(state) &&
         mu_state_level(state) >= MU_FEATURE_RECONNECT) {
         return MU_REMOTES_RETRY_MS;
     }
@@ -207,9 +207,9 @@ mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
     remote->silences = loss->cause == MU_LINK_CAUSE_SILENT;
     remote->attempts = 0;
     /* Another partition might have taken the node. */
-    node->is_unheard = loss->is_unheard || !mu_remotes_is_decisive(state);
+    node->is_unheard = loss->is_unheard || !mu_remotes_has_sole_quorum(state);
     if (node->is_unheard) {
-        mu_apply_remote_doubt_lease(apply, node);
+        mu_apply_remote_distrust_lease(apply, node);
     }
     loss_settle(apply, node,
                 mu_text_make(apply->scratch, "its connection was lost: %s", loss->reason));
@@ -250,7 +250,7 @@ retry_time_ms(const struct mu_state *state, const struct mu_state_node *node)
 }
 
 static void
-give_up(struct mu_apply *apply, struct mu_state_node *node, const char *why)
+node_give_up(struct mu_apply *apply, struct mu_state_node *node, const char *why)
 {
     const struct mu_config *config = apply->state->config;
     /* Without fencing an unclean remote node holds nothing up, and is shown as what it is. */
@@ -288,7 +288,7 @@ migration_undo(struct mu_state *state, const struct mu_state_node *node)
 
 /* Tells whether enough attempts have failed, and for long enough. */
 static bool
-is_hopeless(const struct mu_state *state, const struct mu_state_node *node)
+are_attempts_exhausted(const struct mu_state *state, const struct mu_state_node *node)
 {
     const struct mu_state_remote *remote = &node->remote;
     int64_t lost_ms = state->time_ms - remote->failed_ms;
@@ -315,9 +315,9 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node,
 {
     struct mu_state *state = apply->state;
     struct mu_state_remote *remote = &node->remote;
-    bool is_news = strcmp(remote->failure, loss->reason) != 0;
+    bool is_new_failure = strcmp(remote->failure, loss->reason) != 0;
 
-    mu_apply_trace(apply, is_news ? MU_TRACE_WARNING : MU_TRACE_DEBUG, MU_TOPIC_VIEW,
+    mu_apply_trace(apply, is_new_failure ? MU_TRACE_WARNING : MU_TRACE_DEBUG, MU_TOPIC_VIEW,
                    &(struct mu_trace){.node = node->name},
                    "node \"%s\" cannot connect to remote node \"%s\": %s",
                    mu_apply_node_name(apply, pending->node_id), node->name, loss->reason);
@@ -329,16 +329,16 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node,
         remote->retry_ms = state->time_ms + RETRY_MISBEHAVED_MS;
         return;
     }
-    remote->failure = is_news ? mu_state_text(state, loss->reason) : remote->failure;
+    remote->failure = is_new_failure ? mu_state_text(state, loss->reason) : remote->failure;
     remote->cause = loss->cause != MU_LINK_CAUSE_NONE ? loss->cause : MU_LINK_CAUSE_EXECUTOR;
     remote->attempts++;
     if (mu_remotes_was_down(node) && loss->cause != MU_LINK_CAUSE_NONE) {
-        give_up(apply, node, "it is still unreachable");
+        node_give_up(apply, node, "it is still unreachable");
     }
-    if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE && mu_remotes_is_decisive(state)) {
+    if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE && mu_remotes_has_sole_quorum(state)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
-        if (is_hopeless(state, node)) {
-            give_up(apply, node,
+        if (are_attempts_exhausted(state, node)) {
+            node_give_up(apply, node,
                     mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));
         }
     }
@@ -406,7 +406,7 @@ record_adjust(struct mu_apply *apply, struct mu_state_node *node, const struct m
 }
 
 static void
-link_begin(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
+link_start(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
 {
     struct mu_state *state = apply->state;
     struct mu_state_remote *remote = &node->remote;
@@ -462,7 +462,7 @@ mu_apply_link_resume(struct mu_apply *apply)
 }
 
 static void
-up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
+link_up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
 {
     struct mu_state *state = apply->state;
     const struct mu_pending_op *pending = mu_state_find_pending_op(state, up->link.op_id);
@@ -492,7 +492,7 @@ up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct mu_bod
         node->executor_id = 0; /* Ending the former link would cancel this attempt. */
     }
     why = record_adjust(apply, node, up, is_new_boot);
-    link_begin(apply, node, up);
+    link_start(apply, node, up);
     if (node->state != MU_NODE_STATE_LEAVING || !mu_state_get_attribute(node, "shutdown")) {
         mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE, why);
     }
@@ -511,7 +511,7 @@ entry_apply(struct mu_apply *apply, const struct mu_body_link *entry)
     struct mu_state_node *node = mu_state_get_node(state, entry->node_id);
 
     if (node && node->is_remote && entry->news == MU_LINK_NEWS_UP) {
-        up_apply(apply, node, entry);
+        link_up_apply(apply, node, entry);
         return;
     }
     if (!node || node->executor_id != apply->sender_id || !mu_remotes_has_link(node, entry->link)) {
@@ -570,7 +570,7 @@ stop_apply(struct mu_apply *apply, struct mu_state_node *node)
     bool was_leaving = node->state == MU_NODE_STATE_LEAVING;
 
     link_end(apply, node);
-    node->is_unheard = !mu_remotes_is_decisive(state) && !mu_remotes_is_empty(state, node);
+    node->is_unheard = !mu_remotes_has_sole_quorum(state) && !mu_remotes_is_empty(state, node);
     loss_settle(apply, node, was_leaving ? "it has shut down" : "its connection was stopped");
     node->remote.has_shut_down = was_leaving && node->state == MU_NODE_STATE_DOWN &&
                                  mu_state_level(state) >= MU_FEATURE_REMOTE_SHUTDOWN;
@@ -676,7 +676,7 @@ attempts_tick(struct mu_apply *apply, int64_t skipped_ms)
 /* A cold start has found a guest that was removed together with its container. The stop of that
  * container is planned anyway. A fencing would find no device, and hold up that of the host. */
 static bool
-is_leftover(const struct mu_state *state, const struct mu_state_node *node)
+is_removed_guest(const struct mu_state *state, const struct mu_state_node *node)
 {
     const char *container = mu_remotes_find_container(state, node);
 
@@ -701,7 +701,7 @@ is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
     return state->time_ms - node->remote.failed_ms >= ABANDONED_MS &&
            node->remote.retry_ms == 0 && mu_safety_is_managed(state, node->name) &&
-           !is_leftover(state, node) &&
+           !is_removed_guest(state, node) &&
            (!mu_runner_may_plan(state, node->name, MU_TASK_START) || is_deadlocked(state, node));
 }
 
@@ -721,7 +721,7 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
 {
     struct mu_state *state = apply->state;
     int64_t skipped_ms = elapsed_ms > STEP_MS_MAX ? elapsed_ms - STEP_MS_MAX : 0;
-    bool is_decisive = mu_remotes_is_decisive(state);
+    bool is_decisive = mu_remotes_has_sole_quorum(state);
     bool is_retry_due = false;
 
     members_tick(apply, skipped_ms);
@@ -743,7 +743,7 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
                 mu_apply_remote_down(apply, node, "its connection is not started");
                 is_retry_due = true;
             } else if (is_decisive && is_abandoned(state, node)) {
-                give_up(apply, node, "no member can run its connection");
+                node_give_up(apply, node, "no member can run its connection");
             } else if (is_decisive && has_become_overdue(state, node, elapsed_ms - skipped_ms)) {
                 is_retry_due = true;
             }

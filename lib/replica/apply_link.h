@@ -64,7 +64,7 @@ void mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *vie
 
 /* An executor might have told 'node', unknown to the state, not to reset itself: if it had a
  * reason to, the lease of the node is no proof any more. */
-void mu_apply_remote_doubt_lease(struct mu_apply *apply, struct mu_state_node *node);
+void mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *node);
 
 /* A probe has found 'resource' stopped: if that is a container, its guest can be down. */
 void mu_apply_remote_probed(struct mu_apply *apply, const char *resource);

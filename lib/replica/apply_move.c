@@ -104,7 +104,7 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
     /* Nobody probes what has left the configuration: it must be stopped there. */
     if (row && target && is_removed(state, resource) &&
         (is_any || target->state != MU_NODE_STATE_DOWN)) {
-        mu_removed_presume(state, target, &like);
+        mu_removed_presume_active(state, target, &like);
     }
     return is_any;
 }

@@ -126,7 +126,7 @@ mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node)
         const struct mu_state_history *last =
             container ? mu_evidence_find_last(state, node->id, container) : NULL;
 
-        if (last && mu_evidence_hold(state, last) == MU_HOLD_YES &&
+        if (last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
             !mu_safety_may_run(state, container, node)) {
             guest_down(apply, guest, "its host is down");
         }
@@ -214,7 +214,7 @@ mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t 
 }
 
 void
-mu_apply_remote_doubt_lease(struct mu_apply *apply, struct mu_state_node *node)
+mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_lease_policy policy;
 
@@ -230,7 +230,7 @@ mu_apply_remote_doubt_lease(struct mu_apply *apply, struct mu_state_node *node)
 
 /* Nothing is known of what the node has done. */
 static void
-doubt(struct mu_state *state, struct mu_state_node *node)
+node_set_unknown(struct mu_state *state, struct mu_state_node *node)
 {
     container_note(state, node);
     node->state = MU_NODE_STATE_UNKNOWN;
@@ -314,7 +314,7 @@ rows_sync(struct mu_apply *apply, enum suspects suspects)
             node = mu_state_add_remote(state, entry->name, entry->remote_kind);
             if (suspects == SUSPECTS_ALL ||
                 (suspects == SUSPECTS_ENABLED && !is_disabled(state, config, entry))) {
-                doubt(state, node);
+                node_set_unknown(state, node);
             }
         }
     }
@@ -364,7 +364,7 @@ mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
     rows_sync(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
     for (uint32_t i = 0; was_interrupted && i < state->nodes_count; i++) {
         if (state->nodes[i].executor_id == 0) {
-            mu_apply_remote_doubt_lease(apply, &state->nodes[i]);
+            mu_apply_remote_distrust_lease(apply, &state->nodes[i]);
         }
     }
 }
@@ -428,7 +428,7 @@ mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t in
         struct mu_state_node *node =
             mu_state_add_remote(state, strays.items[i].resource, MU_REMOTE_KIND_REMOTE);
 
-        doubt(state, node);
+        node_set_unknown(state, node);
         mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN,
                             "only a conflicting configuration has its connection");
         state->kept_serial++; /* The members store the list anew. */
@@ -466,7 +466,7 @@ removed_restore(struct mu_apply *apply)
             (void)mu_state_set_attribute(state, node, MU_REMOTES_CONTAINER,
                                          config->resources[entry->container].id);
         }
-        doubt(state, node);
+        node_set_unknown(state, node);
         mu_apply_touch(apply);
     }
     mu_arena_done(&arena);
@@ -498,7 +498,7 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
     bool may_have_missed = !view->is_cold && state->is_quorate &&
                            (!was_quorate || view->was_away) &&
                            state->members_count < mu_state_majority(state);
-    bool is_decisive = mu_remotes_is_decisive(state);
+    bool is_decisive = mu_remotes_has_sole_quorum(state);
     bool is_doubtful = has_missed || may_have_missed || view->was_away || !is_decisive;
 
     for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
@@ -516,10 +516,10 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
         }
         if ((node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node)) &&
             (has_missed || may_have_missed)) {
-            doubt(state, node);
+            node_set_unknown(state, node);
             node->has_run = has_missed || !is_decisive; /* See mu_remotes_was_down(). */
         }
-        mu_apply_remote_doubt_lease(apply, node);
+        mu_apply_remote_distrust_lease(apply, node);
         node->is_unheard |= node->state != MU_NODE_STATE_DOWN;
         node->remote.lost_position = state->position;
         node->remote.lease_end_ms = 0;
@@ -543,7 +543,7 @@ lease_tick(const struct mu_state *state, struct mu_state_node *node, uint64_t po
     if (!mu_remotes_is_lease_open(node)) {
         return;
     }
-    if (!mu_remotes_is_decisive(state)) {
+    if (!mu_remotes_has_sole_quorum(state)) {
         remote->lost_position = state->position;
     } else if (position != 0 && position >= remote->lost_position) {
         remote->lease_end_ms = state->time_ms + remote->lease_wait_ms;

@@ -240,7 +240,7 @@ is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop
     if (last && mu_evidence_is_unproven(state, last)) {
         return true;
     }
-    if (!last || mu_evidence_hold(state, last) == MU_HOLD_NO) {
+    if (!last || mu_evidence_get_activity(state, last) == MU_HOLD_NO) {
         return failure && (failure->rc == MU_RC_NOT_INSTALLED ||
                            failure->status == MU_OP_STATUS_NOT_INSTALLED);
     }

@@ -13,7 +13,7 @@
 
 /* Returns the node that alone has a score of that name, or null. */
 static const struct mu_state_node *
-only_scored(const struct mu_state *state, const char *name)
+sole_scored_node(const struct mu_state *state, const char *name)
 {
     const struct mu_state_node *found = NULL;
 
@@ -34,7 +34,7 @@ score_hand_over(struct mu_apply *apply, const char *primitive,
                 struct mu_state_node *to)
 {
     const char *name = mu_text_make(apply->scratch, "master-%s", primitive);
-    const struct mu_state_node *from = only_scored(apply->state, name);
+    const struct mu_state_node *from = sole_scored_node(apply->state, name);
     const char *value = from ? mu_state_get_attribute(from, name) : NULL;
     int32_t score = 0;
 

@@ -12,14 +12,14 @@
 #include "replica/apply.h"
 
 static struct mu_state_damped *
-damped_find(struct mu_state *state, uint32_t node_id, const char *name)
+dampened_find(struct mu_state *state, uint32_t node_id, const char *name)
 {
     return MU_FIND(one, state->damped, state->damped_count,
                    one->node_id == node_id && strcmp(one->name, name) == 0);
 }
 
 static bool
-is_same(const char *value, bool has_value, const char *other)
+is_same_value(const char *value, bool has_value, const char *other)
 {
     return has_value ? other && strcmp(value, other) == 0 : !other;
 }
@@ -28,14 +28,14 @@ void
 mu_dampen_put(struct mu_state *state, const struct mu_state_node *node,
               const struct mu_body_request *body)
 {
-    struct mu_state_damped *found = damped_find(state, node->id, body->name);
+    struct mu_state_damped *found = dampened_find(state, node->id, body->name);
     struct mu_state_damped *grown;
     const char *current = mu_state_get_attribute(node, body->name);
 
     if (found) {
         current = found->has_value ? found->value : NULL;
     }
-    if (is_same(body->value, body->has_value, current)) {
+    if (is_same_value(body->value, body->has_value, current)) {
         return; /* Nothing new: nobody has to wait longer. */
     }
     if (!found) {
@@ -61,7 +61,7 @@ mu_dampen_put(struct mu_state *state, const struct mu_state_node *node,
 void
 mu_dampen_forget(struct mu_state *state, uint32_t node_id, const char *name)
 {
-    struct mu_state_damped *found = damped_find(state, node_id, name);
+    struct mu_state_damped *found = dampened_find(state, node_id, name);
 
     if (found) {
         *found = state->damped[--state->damped_count];

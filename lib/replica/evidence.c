@@ -53,7 +53,7 @@ has_found_nothing(const struct mu_state_history *probe)
 
 /* When in doubt it runs: a failed start may have left something behind. */
 enum mu_hold
-mu_evidence_hold(const struct mu_state *state, const struct mu_state_history *row)
+mu_evidence_get_activity(const struct mu_state *state, const struct mu_state_history *row)
 {
     if (row->status == MU_OP_STATUS_PENDING) {
         return is_op(row, "monitor") ? MU_HOLD_UNKNOWN : MU_HOLD_YES;
@@ -70,14 +70,14 @@ mu_evidence_hold(const struct mu_state *state, const struct mu_state_history *ro
 }
 
 static bool
-says_promoted(const struct mu_state_history *row)
+reports_promoted(const struct mu_state_history *row)
 {
     return row->rc == MU_RC_PROMOTED || row->rc == MU_RC_FAILED_PROMOTED ||
            row->rc == MU_RC_DEGRADED_PROMOTED;
 }
 
 static bool
-says_unpromoted(const struct mu_state_history *row)
+reports_unpromoted(const struct mu_state_history *row)
 {
     return row->status == MU_OP_STATUS_DONE &&
            (row->rc == MU_RC_OK || row->rc == MU_RC_DEGRADED ||
@@ -87,7 +87,7 @@ says_unpromoted(const struct mu_state_history *row)
 /* Returns the newest run of a monitor since 'last' that has told the role, or null. The
  * other rows of a resource follow its last. */
 static const struct mu_state_history *
-later_look(const struct mu_state *state, const struct mu_state_history *last)
+later_monitor_find(const struct mu_state *state, const struct mu_state_history *last)
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, last->node_id);
     const struct mu_state_history *end = history->rows + history->count;
@@ -96,7 +96,7 @@ later_look(const struct mu_state *state, const struct mu_state_history *last)
     for (const struct mu_state_history *row = last + 1;
          row < end && strcmp(row->op.resource, last->op.resource) == 0; row++) {
         if (row->op.interval_ms > 0 && row->call_id > newest->call_id &&
-            (says_promoted(row) || says_unpromoted(row))) {
+            (reports_promoted(row) || reports_unpromoted(row))) {
             newest = row;
         }
     }
@@ -107,20 +107,20 @@ bool
 mu_evidence_may_be_promoted(const struct mu_state *state,
                             const struct mu_state_history *row)
 {
-    const struct mu_state_history *look;
+    const struct mu_state_history *monitor;
 
-    if (is_op(row, "promote") || (is_op(row, "monitor") && says_promoted(row))) {
+    if (is_op(row, "promote") || (is_op(row, "monitor") && reports_promoted(row))) {
         return true; /* Whatever a monitor says: each plan demotes it first. */
     }
-    look = later_look(state, row);
-    if (look) {
-        return says_promoted(look);
+    monitor = later_monitor_find(state, row);
+    if (monitor) {
+        return reports_promoted(monitor);
     }
     if (is_op(row, "demote")) {
-        return !says_unpromoted(row);
+        return !reports_unpromoted(row);
     }
-    return (is_op(row, "monitor") ? !says_unpromoted(row) : row->was_promoted) &&
-           mu_evidence_hold(state, row) != MU_HOLD_NO;
+    return (is_op(row, "monitor") ? !reports_unpromoted(row) : row->was_promoted) &&
+           mu_evidence_get_activity(state, row) != MU_HOLD_NO;
 }
 
 bool

@@ -20,7 +20,7 @@ enum mu_hold {
 };
 
 /* Tells whether the resource runs. */
-enum mu_hold mu_evidence_hold(const struct mu_state *state,
+enum mu_hold mu_evidence_get_activity(const struct mu_state *state,
                               const struct mu_state_history *row);
 
 /* Tells whether it is promoted, or may be. */

@@ -414,7 +414,7 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
     levels_count = levels_find(state, target, arena, levels);
     steps.has_topology = levels_count > 0;
     has_lease = mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
-                mu_lease_knows(arena, &context, target->name, &lease_device);
+                mu_lease_allows_target(arena, &context, target->name, &lease_device);
     for (uint32_t i = 0; i < levels_count; i++) {
         if (level_works(state, levels[i], target->name, arena)) {
             level_add(state, levels[i], fence->action, lease_device, &steps);
@@ -1082,7 +1082,7 @@ remote_lease_tick(struct mu_apply *apply, struct mu_state_fence *fence)
     struct mu_fence_lease_role role;
 
     if (!target || target->remote.lease_end_ms == 0 ||
-        target->remote.lease_end_ms > state->time_ms || !mu_remotes_is_decisive(state)) {
+        target->remote.lease_end_ms > state->time_ms || !mu_remotes_has_sole_quorum(state)) {
         return;
     }
     role = mu_fence_find_lease_role(state, fence, apply->scratch);
@@ -1167,7 +1167,7 @@ was_running(const struct mu_state *state, const struct mu_state_node *node, cons
             return pending->task != MU_TASK_STOP;
         }
     }
-    return row && strcmp(row->op.name, "stop") != 0 && mu_evidence_hold(state, row) == MU_HOLD_YES;
+    return row && strcmp(row->op.name, "stop") != 0 && mu_evidence_get_activity(state, row) == MU_HOLD_YES;
 }
 
 /* What a node ran: priorities first, then how many. Connections do not count: each side records

@@ -42,10 +42,10 @@ mu_fence_lease_status(const struct mu_state_node *node)
 static struct mu_lease_status
 status_of(const struct mu_state *state, uint32_t node_id)
 {
-    static const struct mu_state_node nobody;
+    static const struct mu_state_node no_node;
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
-    return mu_fence_lease_status(node ? node : &nobody);
+    return mu_fence_lease_status(node ? node : &no_node);
 }
 
 /* A guard that is unarmed can still prove an expiry; one without a lease cannot. */

@@ -25,7 +25,7 @@ enum means {
 };
 
 static enum means
-means_find(const struct mu_apply *apply, const struct mu_state_node *node)
+fence_method_find(const struct mu_apply *apply, const struct mu_state_node *node)
 {
     const struct mu_state *state = apply->state;
     const struct mu_fence_way *ways;
@@ -179,7 +179,7 @@ fencing_start(struct mu_apply *apply, uint32_t node_id, const char *action)
 void
 mu_fence_request_power_off(struct mu_apply *apply, uint32_t node_id)
 {
-    if (means_find(apply, mu_state_find_node(apply->state, node_id)) == MEANS_DEVICE) {
+    if (fence_method_find(apply, mu_state_find_node(apply->state, node_id)) == MEANS_DEVICE) {
         request_record(apply->state, mu_state_get_node(apply->state, node_id), "off");
         fencing_start(apply, node_id, "off");
     }
@@ -221,7 +221,7 @@ machine_request(struct mu_apply *apply, struct mu_state_node *node, const char *
 {
     struct mu_state *state = apply->state;
     struct mu_state_fence *pending = mu_state_find_fence(state, node->id);
-    enum means means = means_find(apply, node);
+    enum means means = fence_method_find(apply, node);
     const char *obstacle = obstacle_find(state, node, action, means);
 
     if (obstacle) {

@@ -27,7 +27,7 @@ mu_guest_record_find_unmanaged(const struct mu_state *state, const struct mu_sta
         const struct mu_state_history *last =
             mu_evidence_find_last(state, state->nodes[i].id, container);
 
-        if (last && mu_evidence_hold(state, last) == MU_HOLD_YES &&
+        if (last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
             mu_safety_is_said_of(state, &state->nodes[i], "maintenance")) {
             return container;
         }

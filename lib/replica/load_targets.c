@@ -99,7 +99,7 @@ mu_load_target_make(const struct mu_config *config, const char *id, struct mu_ar
 static bool
 is_active(const struct mu_state *state, const struct mu_state_history *row)
 {
-    return row->slot == MU_SLOT_LAST && mu_evidence_hold(state, row) == MU_HOLD_YES &&
+    return row->slot == MU_SLOT_LAST && mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
            (state->remotes_count == 0 || !mu_remotes_find_by_connection(state, row->op.resource));
 }
 
@@ -121,7 +121,7 @@ mu_load_targets_list(const struct mu_state *state, uint32_t node_id, struct mu_a
 }
 
 uint64_t
-mu_load_targets_sum(const struct mu_state *state, uint32_t node_id)
+mu_load_targets_checksum(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
     uint64_t sum = state->config_index;

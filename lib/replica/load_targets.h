@@ -16,6 +16,6 @@ struct mu_load_targets mu_load_targets_list(const struct mu_state *state, uint32
                                             struct mu_arena *arena);
 
 /* Returns a checksum of what that list is made of. */
-uint64_t mu_load_targets_sum(const struct mu_state *state, uint32_t node_id);
+uint64_t mu_load_targets_checksum(const struct mu_state *state, uint32_t node_id);
 
 #endif /* MU_REPLICA_LOAD_TARGETS_H */

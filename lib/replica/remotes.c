@@ -175,7 +175,7 @@ mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_state_nod
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (row->slot == MU_SLOT_LAST && mu_evidence_hold(state, row) == MU_HOLD_YES &&
+        if (row->slot == MU_SLOT_LAST && mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
             !mu_safety_is_managed(state, row->op.resource)) {
             return true;
         }
@@ -190,7 +190,7 @@ mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_state_nod
 }
 
 bool
-mu_remotes_is_decisive(const struct mu_state *state)
+mu_remotes_has_sole_quorum(const struct mu_state *state)
 {
     return state->is_quorate && (2 * state->members_count > mu_state_count_voters(state) ||
                                  mu_apply_are_others_down(state));
@@ -257,7 +257,7 @@ mu_remotes_timeout_ms(const struct mu_state *state, const struct mu_state_node *
 
 /* Returns the name of another node that has or would get the id of ids[count]. */
 static const char *
-rival_find(const struct mu_state *state, const struct mu_config *config, const uint32_t *ids,
+id_collision_find(const struct mu_state *state, const struct mu_config *config, const uint32_t *ids,
            uint32_t count)
 {
     const struct mu_state_node *node = mu_state_find_node(state, ids[count]);
@@ -293,7 +293,7 @@ mu_remotes_check_config(const struct mu_state *state, const struct mu_config *co
         }
         ids[i] = mu_state_remote_id(entry->name);
         namesake = mu_state_find_node_by_name(state, entry->name);
-        rival = rival_find(state, config, ids, i);
+        rival = id_collision_find(state, config, ids, i);
         if (rival || (namesake && mu_state_is_voter(namesake))) {
             mu_errbuf_set(err,
                           "cannot add remote node \"%s\": it would have the same %s as node "

@@ -83,7 +83,7 @@ bool mu_remotes_was_down(const struct mu_state_node *node);
 bool mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Tells whether this partition has quorum, and no other one can have it. */
-bool mu_remotes_is_decisive(const struct mu_state *state);
+bool mu_remotes_has_sole_quorum(const struct mu_state *state);
 
 /* Tells whether 'node' was armed, has no link, and the end of its lease is not known yet. */
 bool mu_remotes_is_lease_open(const struct mu_state_node *node);

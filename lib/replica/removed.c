@@ -207,11 +207,11 @@ is_undiscovered(struct origin *origin, const struct mu_state *state,
 /* Records 'removed' as active on 'node', unless it cannot have run there. 'last' is
  * what was recorded before, or null. */
 static void
-presume(struct origin *origin, struct mu_state *state, const struct mu_state_node *node,
+presume_active(struct origin *origin, struct mu_state *state, const struct mu_state_node *node,
         const struct mu_state_removed *removed, const struct mu_state_history *last)
 {
     const struct mu_state_history key = key_of(removed, node);
-    bool is_held = last && mu_evidence_hold(state, last) == MU_HOLD_YES;
+    bool is_held = last && mu_evidence_get_activity(state, last) == MU_HOLD_YES;
     bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
     struct mu_state_history *put;
 
@@ -236,7 +236,7 @@ presume(struct origin *origin, struct mu_state *state, const struct mu_state_nod
 }
 
 void
-mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
+mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *node,
                    const struct mu_state_history *like)
 {
     const struct mu_state_removed removed = {.resource = like->op.resource,
@@ -247,13 +247,13 @@ mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
     struct origin origin;
 
     origin_init(&origin, state);
-    presume(&origin, state, node, &removed, like->node_id == node->id ? like : NULL);
+    presume_active(&origin, state, node, &removed, like->node_id == node->id ? like : NULL);
     mu_arena_done(&origin.arena);
 }
 
 /* It counts as running wherever nobody knows better, so that it is stopped. */
 static void
-expect(struct origin *origin, struct mu_state *state,
+presume_active_where_unknown(struct origin *origin, struct mu_state *state,
        const struct mu_state_removed *removed)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -262,7 +262,7 @@ expect(struct origin *origin, struct mu_state *state,
         const struct mu_state_history *last = mu_state_find_history(state, &row);
 
         if (may_run(node) && !is_known(state, node, last)) {
-            presume(origin, state, node, removed, last);
+            presume_active(origin, state, node, removed, last);
         }
     }
 }
@@ -276,7 +276,7 @@ mu_removed_is_connection(const struct mu_state *state, const struct mu_state_rem
 
 /* What is recorded of it goes when it is stopped. A connection stands for its node. */
 static bool
-is_left(const struct mu_state *state, const struct mu_state_removed *removed)
+is_unstopped(const struct mu_state *state, const struct mu_state_removed *removed)
 {
     if (mu_removed_is_connection(state, removed)) {
         const struct mu_state_node *node =
@@ -305,14 +305,14 @@ is_configured(const struct mu_state *state,
 }
 
 static bool
-has(const struct mu_removed *list, const char *resource)
+list_contains(const struct mu_removed *list, const char *resource)
 {
     return MU_ANY(item, list->items, list->count, strcmp(item->resource, resource) == 0);
 }
 
 /* The list of 'state' becomes what 'list' has, copied. */
 static void
-put(struct mu_state *state, const struct mu_removed *list)
+list_store(struct mu_state *state, const struct mu_removed *list)
 {
     struct mu_state_removed *items = mu_arena_new(
         state->arena, struct mu_state_removed, (size_t)list->count + 1);
@@ -360,7 +360,7 @@ presumptions_withdraw(struct mu_state *state)
 }
 
 void
-mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
+mu_removed_record(struct mu_state *state, const struct mu_removed *former)
 {
     struct mu_removed list = {state->removed, 0};
     struct mu_removed gone = {former->items, 0};
@@ -369,7 +369,7 @@ mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
     origin_init(&origin, state);
     for (uint32_t i = 0; i < former->count; i++) {
         if (!is_configured(state, &former->items[i])) {
-            expect(&origin, state, &former->items[i]);
+            presume_active_where_unknown(&origin, state, &former->items[i]);
             gone.items[gone.count++] = former->items[i];
         }
     }
@@ -382,16 +382,16 @@ mu_removed_remember(struct mu_state *state, const struct mu_removed *former)
                               (size_t)gone.count + state->removed_count + 1);
     for (uint32_t i = 0; i < state->removed_count; i++) {
         if (!is_configured(state, &state->removed[i]) &&
-            is_left(state, &state->removed[i])) {
+            is_unstopped(state, &state->removed[i])) {
             list.items[list.count++] = state->removed[i];
         }
     }
     for (uint32_t i = 0; i < gone.count; i++) {
-        if (is_left(state, &gone.items[i])) {
+        if (is_unstopped(state, &gone.items[i])) {
             list.items[list.count++] = gone.items[i];
         }
     }
-    put(state, &list);
+    list_store(state, &list);
     if (gone.count > 0) {
         state->removed_index = state->config_index;
     }
@@ -465,11 +465,11 @@ mu_removed_adopt(struct mu_state *state, const struct mu_removed *foreign)
         list.items[i] = state->removed[i];
     }
     for (uint32_t i = 0; i < foreign->count; i++) {
-        if (!has(&list, foreign->items[i].resource)) {
+        if (!list_contains(&list, foreign->items[i].resource)) {
             list.items[list.count++] = foreign->items[i];
         }
     }
-    put(state, &list);
+    list_store(state, &list);
 }
 
 static size_t
@@ -480,12 +480,12 @@ row_size(const struct mu_state_removed *row)
 }
 
 static size_t
-left_size(const struct mu_state *state)
+unstopped_size(const struct mu_state *state)
 {
     size_t size = 0;
 
     for (uint32_t i = 0; i < state->removed_count; i++) {
-        size += is_left(state, &state->removed[i]) ? row_size(&state->removed[i]) : 0;
+        size += is_unstopped(state, &state->removed[i]) ? row_size(&state->removed[i]) : 0;
     }
     return size;
 }
@@ -493,7 +493,7 @@ left_size(const struct mu_state *state)
 size_t
 mu_removed_reserve(const struct mu_state *state)
 {
-    size_t size = state->remotes_count > 0 ? left_size(state) : 0;
+    size_t size = state->remotes_count > 0 ? unstopped_size(state) : 0;
 
     return size < RESERVE_SIZE_MAX ? size : RESERVE_SIZE_MAX;
 }
@@ -522,12 +522,12 @@ mu_removed_check_config(const struct mu_state *state, const struct mu_config *co
         }
         if (!mu_removed_is_connection(state, &row)) {
             size += row_size(&row);
-        } else if (is_left(state, &row)) {
+        } else if (is_unstopped(state, &row)) {
             size += row_size(&row);
             nodes++;
         }
     }
-    if (nodes == 0 || size + left_size(state) <= RESERVE_SIZE_MAX) {
+    if (nodes == 0 || size + unstopped_size(state) <= RESERVE_SIZE_MAX) {
         return true;
     }
     mu_errbuf_set(err,
@@ -539,7 +539,7 @@ mu_removed_check_config(const struct mu_state *state, const struct mu_config *co
 }
 
 struct mu_removed
-mu_removed_left(struct mu_arena *arena, const struct mu_state *state,
+mu_removed_list_unstopped(struct mu_arena *arena, const struct mu_state *state,
                 size_t size_max)
 {
     struct mu_removed list = {mu_arena_new(arena, struct mu_state_removed,
@@ -550,7 +550,7 @@ mu_removed_left(struct mu_arena *arena, const struct mu_state *state,
     for (uint32_t i = 0; i < state->removed_count && size <= size_max; i++) {
         const struct mu_state_removed *one = &state->removed[i];
 
-        if (is_left(state, one)) {
+        if (is_unstopped(state, one)) {
             size += row_size(one);
             list.items[list.count++] = *one;
         }
@@ -592,13 +592,13 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
         }
         for (uint32_t k = 0; k < former.count; k++) {
             if (!is_configured(state, &former.items[k]) &&
-                !has(&list, former.items[k].resource)) {
+                !list_contains(&list, former.items[k].resource)) {
                 sum.items[sum.count++] = former.items[k];
             }
         }
         list = sum;
     }
-    put(state, &list);
+    list_store(state, &list);
     state->removed_index = state->config_index;
 }
 
@@ -611,7 +611,7 @@ mu_removed_expect(struct mu_state *state)
     origin.is_cold = true;
     for (uint32_t i = 0; i < state->removed_count; i++) {
         if (!mu_removed_is_connection(state, &state->removed[i])) {
-            expect(&origin, state, &state->removed[i]);
+            presume_active_where_unknown(&origin, state, &state->removed[i]);
         }
     }
     mu_arena_done(&origin.arena);

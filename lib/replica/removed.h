@@ -30,7 +30,7 @@ struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config
 
 /* Of 'former', the primitives of the configuration before, takes up what that
  * of 'state' does not name. */
-void mu_removed_remember(struct mu_state *state,
+void mu_removed_record(struct mu_state *state,
                          const struct mu_removed *former);
 
 /* 'foreign' are primitives of a history that forked after revision 'index'. Drops those that were
@@ -46,7 +46,7 @@ void mu_removed_adopt(struct mu_state *state, const struct mu_removed *foreign);
 
 /* Returns on 'arena' those of the list of 'state' that are not stopped yet, as
  * many as fit into about 'size_max' bytes. */
-struct mu_removed mu_removed_left(struct mu_arena *arena,
+struct mu_removed mu_removed_list_unstopped(struct mu_arena *arena,
                                   const struct mu_state *state,
                                   size_t size_max);
 
@@ -72,7 +72,7 @@ void mu_removed_expect(struct mu_state *state);
 
 /* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
  * its last record there, or else on another node. */
-void mu_removed_presume(struct mu_state *state, const struct mu_state_node *node,
+void mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *node,
                         const struct mu_state_history *like);
 
 /* Reads on 'arena' the last configuration that had 'resource', or returns null. */

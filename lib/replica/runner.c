@@ -421,7 +421,7 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
         mu_evidence_find_last(state, action->node_id, action->op.resource);
 
     if (last && mu_evidence_is_failure(last) &&
-        mu_evidence_hold(state, last) == MU_HOLD_YES &&
+        mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
         mu_state_find_primitive(state->config, action->op.resource) == MU_CONFIG_NONE) {
         (void)mu_removed_retry(state, action->node_id, action->op.resource);
         mu_apply_touch(apply);

@@ -12,7 +12,7 @@
 #include "model/params.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
-#include "replica/job_trouble.h"
+#include "replica/job_health.h"
 #include "replica/remotes.h"
 
 enum { TARGETS_MAX = 4, PROBES_MAX = 32 };
@@ -79,7 +79,7 @@ hold_find(const struct mu_state *state, const struct mu_state_node *node, const 
             return MU_HOLD_YES;
         }
     }
-    return row ? mu_evidence_hold(state, row) : MU_HOLD_UNKNOWN;
+    return row ? mu_evidence_get_activity(state, row) : MU_HOLD_UNKNOWN;
 }
 
 enum mu_hold
@@ -385,7 +385,7 @@ may_be_promoted(const struct mu_state *state, uint32_t primitive,
             return false;
         }
         if (must_wait_for_fencing(state, primitive) &&
-            mu_evidence_hold(state, row) != MU_HOLD_NO) {
+            mu_evidence_get_activity(state, row) != MU_HOLD_NO) {
             return true;
         }
     }
@@ -753,7 +753,7 @@ mu_safety_holds_any(const struct mu_state *state, const struct mu_state_node *no
     }
     for (uint32_t i = 0; i < history->count; i++) {
         if (history->rows[i].slot == MU_SLOT_LAST &&
-            mu_evidence_hold(state, &history->rows[i]) == MU_HOLD_YES) {
+            mu_evidence_get_activity(state, &history->rows[i]) == MU_HOLD_YES) {
             return true;
         }
     }
@@ -955,7 +955,7 @@ mu_safety_may_leave(const struct mu_state *state,
 
         if (row->slot == MU_SLOT_LAST &&
             strcmp(row->agent.class_name, "stonith") != 0 &&
-            mu_evidence_hold(state, row) == MU_HOLD_YES &&
+            mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
             mu_safety_is_managed(state, row->op.resource)) {
             mu_errbuf_set(err, "resource \"%s\" is still active on the node",
                           row->op.resource);
@@ -1006,7 +1006,7 @@ mu_safety_is_left_alone(const struct mu_state *state,
 
         if (row->slot != MU_SLOT_LAST ||
             strcmp(row->agent.class_name, "stonith") == 0 ||
-            mu_evidence_hold(state, row) != MU_HOLD_YES) {
+            mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
             continue;
         }
         if (!is_all && mu_safety_is_managed(state, row->op.resource)) {
@@ -1040,6 +1040,6 @@ mu_safety_has_runs(const struct mu_state *state, uint32_t node_id)
 {
     return MU_ANY(run, state->jobs.runs, state->jobs.runs_count,
                   run->node_id == node_id && !mu_update_is_command(&state->jobs.update, run->job) &&
-                      !(mu_job_trouble_is_abandoned(&state->jobs, run) &&
+                      !(mu_job_health_is_abandoned(&state->jobs, run) &&
                         mu_state_level(state) >= MU_FEATURE_PROCEDURE));
 }

@@ -7,7 +7,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "replica/apply.h"
-#include "replica/job_scene.h"
+#include "replica/job_context.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
 
@@ -154,7 +154,7 @@ mu_state_dump_begin_jobs(struct mu_state *state, const struct mu_loads *loads, i
     struct mu_apply apply = {.state = state, .scratch = scratch};
 
     for (unsigned k = 0; k < ROUNDS_MAX; k++) {
-        struct mu_job_scene scene = mu_job_scene_make(state, loads, wall_ms, scratch);
+        struct mu_job_context scene = mu_job_context_make(state, loads, wall_ms, scratch);
         struct mu_body_jobs body;
 
         for (uint32_t i = 0; i < scene.nodes_count; i++) {

@@ -23,7 +23,7 @@ ticket_find(const struct mu_state *state, const char *id)
 
 /* The rows are copied: snapshots of the state share them. */
 static void
-ticket_forget(struct mu_state *state, const struct mu_status_ticket *ticket)
+ticket_remove(struct mu_state *state, const struct mu_status_ticket *ticket)
 {
     struct mu_status_ticket *rows = mu_arena_new(
         state->arena, struct mu_status_ticket, state->tickets_count + 1);
@@ -207,7 +207,7 @@ mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body, stru
         return -EBADMSG;
     }
     if (strcmp(body->value, "forget") == 0) {
-        ticket_forget(state, ticket);
+        ticket_remove(state, ticket);
         mu_apply_touch(apply);
         return 0;
     }

@@ -23,7 +23,7 @@
 #include "sched/remote_order.h"
 #include "sched/result.h"
 #include "sched/setup.h"
-#include "sched/spare.h"
+#include "sched/deferred_stop.h"
 #include "sched/transition.h"
 
 /* The options that hold now: sets of them may have rules with dates. */
@@ -110,7 +110,7 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_location_apply_tickets(sched);
     mu_location_apply(sched);
     mu_bundle_reserve_nodes(sched);
-    mu_spare_note(sched);
+    mu_deferred_stop_mark_displaced(sched);
     groups_colocate(sched);
     mu_implied_run(sched);
     mu_change_run(sched);

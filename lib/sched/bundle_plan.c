@@ -49,7 +49,7 @@ instance_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
         }
     }
     if (replica->node != MU_STATE_NONE &&
-        !mu_failure_is_too_often(sched, instance, replica->node)) {
+        !mu_failure_is_at_threshold(sched, instance, replica->node)) {
         mu_score_set(sched, instance, replica->node, MU_SCORE_INFINITY, &own);
     }
     instance->parent->is_assigning = true;
@@ -137,7 +137,7 @@ container_probes_order(struct mu_sched *sched, struct mu_sched_resource *contain
 }
 
 void
-mu_bundle_plan_act(struct mu_sched *sched, struct mu_sched_resource *bundle)
+mu_bundle_plan_create_actions(struct mu_sched *sched, struct mu_sched_resource *bundle)
 {
     mu_clone_act(sched, bundle);
     if (bundle->contents && bundle->contents->traits->is_promotable) {

@@ -13,6 +13,6 @@
 void mu_bundle_plan_assign(struct mu_sched *sched, struct mu_sched_resource *bundle);
 
 /* Makes the actions of the containers and the bundle's points of order. */
-void mu_bundle_plan_act(struct mu_sched *sched, struct mu_sched_resource *bundle);
+void mu_bundle_plan_create_actions(struct mu_sched *sched, struct mu_sched_resource *bundle);
 
 #endif /* MU_SCHED_BUNDLE_PLAN_H */

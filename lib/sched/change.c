@@ -16,7 +16,7 @@
 #include "sched/recurring.h"
 
 static bool
-is_looked_at(const struct mu_sched_node *node)
+is_node_checked(const struct mu_sched_node *node)
 {
     return node->is_in_maintenance || mu_node_state_is_available(node);
 }
@@ -151,7 +151,7 @@ restart_force(const struct past *past)
  * knows with what is started anew as well, but its failures are not forgiven
  * for that: they would be again and again. */
 static bool
-past_differs(const struct past *past)
+recorded_op_differs(const struct past *past)
 {
     const struct mu_status_op *op = past->op;
     enum mu_change change;
@@ -202,7 +202,7 @@ mu_change_clear_failcount(struct mu_sched *sched,
 }
 
 static void
-past_check(const struct past *past)
+recorded_op_check(const struct past *past)
 {
     struct mu_sched *sched = past->sched;
     const struct mu_status_op *op = past->op;
@@ -221,7 +221,7 @@ past_check(const struct past *past)
         op->task != MU_OP_TASK_MIGRATE_FROM) {
         return;
     }
-    if (past_differs(past) &&
+    if (recorded_op_differs(past) &&
         mu_failure_count(sched, past->resource, past->node, true, NULL) != 0) {
         struct mu_sched_action *action =
             mu_change_clear_failcount(past->sched, past->resource, past->node);
@@ -257,7 +257,7 @@ record_check(struct mu_sched *sched, struct mu_sched_resource *resource,
                             .node = node,
                             .op = &known->ops[i]};
 
-        past_check(&past);
+        recorded_op_check(&past);
     }
 }
 
@@ -285,7 +285,7 @@ resource_check(struct mu_sched *sched, struct mu_sched_resource *resource,
 /* Another agent under the same name: what runs is not what is configured, and
  * what did run tells nothing. */
 static void
-old_agent_act(struct mu_sched *sched, const struct mu_old_agent *old)
+agent_change_schedule(struct mu_sched *sched, const struct mu_old_agent *old)
 {
     struct mu_sched_resource *resource = old->resource;
 
@@ -342,15 +342,15 @@ mu_change_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
 
-        for (size_t j = 0; is_looked_at(node) && j < node->running.count; j++) {
+        for (size_t j = 0; is_node_checked(node) && j < node->running.count; j++) {
             resource_check(sched, node->running.items[j], i);
         }
     }
     for (size_t i = 0; i < sched->old_agents.count; i++) {
         const struct mu_old_agent *old = &sched->old_agents.items[i];
 
-        if (is_looked_at(&sched->nodes[old->node])) {
-            old_agent_act(sched, old);
+        if (is_node_checked(&sched->nodes[old->node])) {
+            agent_change_schedule(sched, old);
         }
     }
     for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
@@ -369,7 +369,7 @@ mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connect
         if (!mu_state_has_node(connection->known, i) || !mu_state_is_well(&sched->nodes[i])) {
             continue;
         }
-        if (mu_state_runs_on(connection, i) && is_looked_at(&sched->nodes[i])) {
+        if (mu_state_runs_on(connection, i) && is_node_checked(&sched->nodes[i])) {
             resource_check(sched, connection, i);
         }
         known = mu_history_find(sched->nodes[i].status, connection->name);

@@ -112,7 +112,7 @@ unavailable_note(struct mu_sched *sched, struct mu_sched_resource *instance,
             clone->counts[i] < per_node) {
             continue;
         }
-        scores = scores ? scores : mu_explain_blank(sched);
+        scores = scores ? scores : mu_explain_new_scores(sched);
         if (scores) {
             scores[i] = -MU_SCORE_INFINITY;
         }
@@ -215,7 +215,7 @@ instance_assign_early(struct mu_sched *sched,
             break;
         }
         scores_restore(sched, instance, saved);
-        mu_explain_forget(sched, instance, mark);
+        mu_explain_discard_since(sched, instance, mark);
         if (chosen == MU_STATE_NONE) {
             mu_assign_undo(sched, instance);
             break;

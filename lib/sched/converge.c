@@ -27,7 +27,7 @@ enum {
 };
 
 static bool
-is_work(const struct mu_action *action)
+is_state_change(const struct mu_action *action)
 {
     return action->kind != MU_ACTION_PSEUDO && action->task != MU_TASK_NOTIFY &&
            action->task != MU_TASK_MONITOR && action->task != MU_TASK_CANCEL;
@@ -38,7 +38,7 @@ static void
 work_mark(const struct mu_plan *plan, bool *is_marked)
 {
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_work(&plan->actions[i]) &&
+        if (is_state_change(&plan->actions[i]) &&
             plan->actions[i].primitive != MU_PLAN_NONE) {
             is_marked[plan->actions[i].primitive] = true;
         }
@@ -47,7 +47,7 @@ work_mark(const struct mu_plan *plan, bool *is_marked)
 
 /* Marks the primitives for which something is to be done for ever. */
 static void
-restless_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+nonconverging_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
               const struct mu_plan *plan, bool *is_restless)
 {
     for (unsigned round = 1; round < ROUNDS_MAX && !mu_plan_is_empty(plan);
@@ -61,17 +61,17 @@ restless_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 static bool
-is_circle(const struct mu_plan *plan, const bool *is_restless)
+is_cycle(const struct mu_plan *plan, const bool *is_restless)
 {
     return !MU_ANY(action, plan->actions, plan->actions_count,
-                   is_work(action) &&
+                   is_state_change(action) &&
                        (action->primitive == MU_PLAN_NONE || !is_restless[action->primitive]));
 }
 
 /* Puts what is into the place of what would be, for all that 'plan' works on.
  */
 static struct mu_plan *
-plan_leave(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
            const struct mu_plan *plan)
 {
     struct mu_plan *rest = mu_arena_new(arena, struct mu_plan, 1);
@@ -126,11 +126,11 @@ mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         return plan;
     }
     is_restless = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
-    restless_mark(arena, snapshot, plan, is_restless);
-    if (!is_circle(plan, is_restless)) {
+    nonconverging_mark(arena, snapshot, plan, is_restless);
+    if (!is_cycle(plan, is_restless)) {
         return plan;
     }
-    frozen = plan_leave(arena, snapshot, plan);
+    frozen = placement_keep(arena, snapshot, plan);
     frozen->oscillating = disturbed;
     return frozen;
 }

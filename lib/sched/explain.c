@@ -7,7 +7,7 @@
 #include "model/device.h"
 
 static bool
-is_wanted(const struct mu_sched *sched)
+is_explain_enabled(const struct mu_sched *sched)
 {
     return sched->annotator != NULL;
 }
@@ -19,7 +19,7 @@ mu_explain_note(struct mu_sched *sched, struct mu_sched_resource *resource,
     struct mu_plan_reason *added;
     uint32_t number;
 
-    if (!is_wanted(sched)) {
+    if (!is_explain_enabled(sched)) {
         return;
     }
     added = mu_vec_add(sched->arena, &sched->reasons);
@@ -54,7 +54,7 @@ is_inside(const struct mu_sched *sched, uint32_t instance,
 }
 
 void
-mu_explain_forget(struct mu_sched *sched,
+mu_explain_discard_since(struct mu_sched *sched,
                   const struct mu_sched_resource *resource, size_t mark)
 {
     for (size_t i = mark; i < sched->reasons.count; i++) {
@@ -69,18 +69,18 @@ mu_explain_forget(struct mu_sched *sched,
 int32_t *
 mu_explain_before(struct mu_sched *sched, const int32_t *scores)
 {
-    return is_wanted(sched)
+    return is_explain_enabled(sched)
                ? mu_arena_copy(sched->arena, scores,
                                sched->nodes_count * sizeof(int32_t))
                : NULL;
 }
 
 int32_t *
-mu_explain_blank(struct mu_sched *sched)
+mu_explain_new_scores(struct mu_sched *sched)
 {
     int32_t *scores;
 
-    if (!is_wanted(sched)) {
+    if (!is_explain_enabled(sched)) {
         return NULL;
     }
     scores = mu_arena_new(sched->arena, int32_t, sched->nodes_count + 1);
@@ -143,7 +143,7 @@ void
 mu_explain_choice(struct mu_sched *sched, struct mu_sched_resource *resource,
                   enum mu_choice choice, uint32_t next)
 {
-    if (is_wanted(sched)) {
+    if (is_explain_enabled(sched)) {
         resource->choice = choice;
         resource->choice_next = next;
         resource->choice_scores = resource->scores; /* They stay so now. */
@@ -160,7 +160,7 @@ void
 mu_explain_cause(struct mu_sched *sched, struct mu_sched_action *action,
                  const char *text)
 {
-    if (is_wanted(sched) && !has_cause(action) && text) {
+    if (is_explain_enabled(sched) && !has_cause(action) && text) {
         action->cause = text;
     }
 }
@@ -171,7 +171,7 @@ mu_explain_changed(struct mu_sched *sched, struct mu_sched_action *action,
 {
     if (action->resource->config == MU_STATE_NONE) {
         mu_explain_cause(sched, action, "it is no longer in the configuration");
-    } else if (is_wanted(sched) && !has_cause(action)) {
+    } else if (is_explain_enabled(sched) && !has_cause(action)) {
         action->cause = "its parameters were changed";
         *mu_vec_add(sched->arena, &sched->changed) =
             (struct mu_sched_changed){action, node, op};
@@ -181,7 +181,7 @@ mu_explain_changed(struct mu_sched *sched, struct mu_sched_action *action,
 void
 mu_explain_place(struct mu_sched *sched, struct mu_sched_action *action)
 {
-    if (is_wanted(sched) && !has_cause(action)) {
+    if (is_explain_enabled(sched) && !has_cause(action)) {
         action->is_by_place = true;
     }
 }
@@ -207,7 +207,7 @@ mu_explain_follow(struct mu_sched *sched, struct mu_sched_action *then,
                   const struct mu_sched_action *first, const char *source,
                   bool is_before)
 {
-    if (is_wanted(sched) && !has_cause(then) && !leads_to(first, then)) {
+    if (is_explain_enabled(sched) && !has_cause(then) && !leads_to(first, then)) {
         then->because = first;
         then->because_of = source;
         then->is_before = is_before;
@@ -219,7 +219,7 @@ mu_explain_block(struct mu_sched *sched, struct mu_sched_action *then,
                  const struct mu_sched_action *first, const char *source,
                  bool is_together)
 {
-    if (is_wanted(sched) && !then->blocker && then != first) {
+    if (is_explain_enabled(sched) && !then->blocker && then != first) {
         then->blocker = first;
         then->blocked_by = source;
         then->is_blocked_together = is_together;
@@ -230,7 +230,7 @@ void
 mu_explain_unpaired(struct mu_sched *sched, struct mu_sched_resource *resource,
                     const struct mu_sched_resource *first, const char *source)
 {
-    if (!is_wanted(sched)) {
+    if (!is_explain_enabled(sched)) {
         return;
     }
     mu_explain_note(sched, resource,

@@ -16,12 +16,12 @@
 void mu_explain_note(struct mu_sched *sched, struct mu_sched_resource *resource,
                      const struct mu_plan_reason *reason);
 
-/* A mark to go back to with mu_explain_forget(). */
+/* A mark to go back to with mu_explain_discard_since(). */
 size_t mu_explain_mark(const struct mu_sched *sched);
 
 /* Takes back what was noted for 'resource' and all inside it since 'mark': it
  * was only a try. */
-void mu_explain_forget(struct mu_sched *sched,
+void mu_explain_discard_since(struct mu_sched *sched,
                        const struct mu_sched_resource *resource, size_t mark);
 
 /* Returns a copy of 'scores', one per node, to compare with later, or null when
@@ -30,7 +30,7 @@ int32_t *mu_explain_before(struct mu_sched *sched, const int32_t *scores);
 
 /* Returns scores per node that say nothing yet, or null when reasons are not
  * asked for. */
-int32_t *mu_explain_blank(struct mu_sched *sched);
+int32_t *mu_explain_new_scores(struct mu_sched *sched);
 
 /* Notes 'reason' for 'resource' with what became of 'scores' since 'before'
  * (which is used up, and may be null). Nothing is noted when nothing did. */

@@ -122,7 +122,7 @@ entry_first(const struct mu_sched *sched, uint32_t node, const char *name)
 }
 
 static bool
-begins_with(const struct mu_sched_failcount *entry, const char *name)
+starts_with(const struct mu_sched_failcount *entry, const char *name)
 {
     size_t length = strlen(name);
 
@@ -133,7 +133,7 @@ begins_with(const struct mu_sched_failcount *entry, const char *name)
 /* Of entries that begin with its name. Instances of anonymous clones share the
  * counts of all numbers. */
 static bool
-is_about(const struct mu_sched_failcount *entry,
+matches_resource(const struct mu_sched_failcount *entry,
          const struct mu_sched_resource *resource)
 {
     size_t length = strlen(resource->name);
@@ -215,10 +215,10 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource,
         const struct mu_sched_failcount *entry =
             &sched->failcounts[node].items[i];
 
-        if (!begins_with(entry, resource->name)) {
+        if (!starts_with(entry, resource->name)) {
             break;
         }
-        if (is_about(entry, resource)) {
+        if (matches_resource(entry, resource)) {
             count = mu_score_add(count, entry->count);
             last_ms = entry->last_ms > last_ms ? entry->last_ms : last_ms;
         }
@@ -245,7 +245,7 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource,
 }
 
 bool
-mu_failure_is_too_often(struct mu_sched *sched,
+mu_failure_is_at_threshold(struct mu_sched *sched,
                         struct mu_sched_resource *resource, uint32_t node)
 {
     int32_t threshold = resource->traits->migration_threshold;

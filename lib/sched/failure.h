@@ -34,7 +34,7 @@ int32_t mu_failure_count(struct mu_sched *sched,
                          bool is_effective, int64_t *ret_last_ms);
 
 /* Tells whether migration-threshold is reached. */
-bool mu_failure_is_too_often(struct mu_sched *sched,
+bool mu_failure_is_at_threshold(struct mu_sched *sched,
                              struct mu_sched_resource *resource, uint32_t node);
 
 /* Returns the answer to a failure of that operation. */

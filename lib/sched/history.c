@@ -1323,7 +1323,7 @@ nodes_replay(struct mu_sched *sched, uint32_t *order, bool is_last)
             if (!is_due || !sched->has_remote) {
                 continue;
             }
-            mu_remote_judge(sched, node);
+            mu_remote_evaluate(sched, node);
         } else if (!node->is_online && !sched->is_fencing_enabled &&
                    !sched->options->shutdown_lock) {
             continue; /* Without fencing a node that is down runs nothing. */

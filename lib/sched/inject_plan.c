@@ -15,7 +15,7 @@ struct rows {
     MU_VEC(struct mu_status_resource) items;
 };
 
-struct course {
+struct simulation {
     struct mu_arena *arena;
     const struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
@@ -52,48 +52,48 @@ mu_inject_count_failure(struct mu_arena *arena, struct mu_status_node *node,
 
 /* Numbers that are given out follow all that were. */
 static void
-calls_count(struct course *course, const struct mu_status_resource *row)
+calls_count(struct simulation *simulation, const struct mu_status_resource *row)
 {
     for (uint32_t i = 0; i < row->ops_count; i++) {
-        if (row->ops[i].call_id >= course->next_call_id) {
-            course->next_call_id = row->ops[i].call_id + 1;
+        if (row->ops[i].call_id >= simulation->next_call_id) {
+            simulation->next_call_id = row->ops[i].call_id + 1;
         }
     }
 }
 
 static void
-rows_read(struct course *course)
+rows_read(struct simulation *simulation)
 {
-    const struct mu_status *old = course->snapshot->status;
-    uint32_t configured = course->snapshot->config->nodes_count;
-    struct mu_status *status = mu_arena_new(course->arena, struct mu_status, 1);
+    const struct mu_status *old = simulation->snapshot->status;
+    uint32_t configured = simulation->snapshot->config->nodes_count;
+    struct mu_status *status = mu_arena_new(simulation->arena, struct mu_status, 1);
 
     *status = *old;
     status->flights = NULL;
     status->flights_count = 0;
     status->notices = NULL;
     status->notices_count = 0;
-    status->nodes = mu_arena_new(course->arena, struct mu_status_node,
+    status->nodes = mu_arena_new(simulation->arena, struct mu_status_node,
                                  old->nodes_count + 1);
-    course->nodes =
-        mu_arena_new(course->arena, struct rows, old->nodes_count + 1);
-    course->by_config = mu_arena_new(course->arena, uint32_t, configured + 1);
-    memset(course->by_config, 0xff, configured * sizeof(*course->by_config));
+    simulation->nodes =
+        mu_arena_new(simulation->arena, struct rows, old->nodes_count + 1);
+    simulation->by_config = mu_arena_new(simulation->arena, uint32_t, configured + 1);
+    memset(simulation->by_config, 0xff, configured * sizeof(*simulation->by_config));
     for (uint32_t i = 0; i < old->nodes_count; i++) {
         const struct mu_status_node *node = &old->nodes[i];
 
         if (node->config_node < configured) {
-            course->by_config[node->config_node] = i;
+            simulation->by_config[node->config_node] = i;
         }
         status->nodes[i] = *node;
         for (uint32_t k = 0; k < node->resources_count; k++) {
             const struct mu_status_resource *row = &node->resources[k];
 
-            *mu_vec_add(course->arena, &course->nodes[i].items) = *row;
-            calls_count(course, row);
+            *mu_vec_add(simulation->arena, &simulation->nodes[i].items) = *row;
+            calls_count(simulation, row);
         }
     }
-    course->status = status;
+    simulation->status = status;
 }
 
 static bool
@@ -141,9 +141,9 @@ row_find(const struct rows *rows, const struct mu_action *action)
 /* The history of the action's resource on its node; a new one goes where the
  * order of ids wants it. */
 static struct mu_status_resource *
-row_get(struct course *course, const struct mu_action *action)
+row_get(struct simulation *simulation, const struct mu_action *action)
 {
-    struct rows *rows = &course->nodes[action->node];
+    struct rows *rows = &simulation->nodes[action->node];
     struct mu_status_resource *row = row_find(rows, action);
     size_t at = 0;
 
@@ -154,7 +154,7 @@ row_get(struct course *course, const struct mu_action *action)
            strcmp(rows->items.items[at].id, action->op.resource) < 0) {
         at++;
     }
-    (void)mu_vec_add(course->arena, &rows->items);
+    (void)mu_vec_add(simulation->arena, &rows->items);
     memmove(&rows->items.items[at + 1], &rows->items.items[at],
             (rows->items.count - 1 - at) * sizeof(rows->items.items[0]));
     rows->items.items[at] = (struct mu_status_resource){.id = action->op.resource};
@@ -163,14 +163,14 @@ row_get(struct course *course, const struct mu_action *action)
 
 /* What is no longer configured is run with what is remembered. */
 static const char *
-digest_of(struct course *course, const struct mu_action *action,
+digest_of(struct simulation *simulation, const struct mu_action *action,
           const char *name, int64_t interval_ms)
 {
     return action->primitive == MU_PLAN_NONE
                ? NULL
                : mu_params_cache_digest(
-                     course->params, action->primitive,
-                     &course->snapshot->status->nodes[action->node], name,
+                     simulation->params, action->primitive,
+                     &simulation->snapshot->status->nodes[action->node], name,
                      interval_ms);
 }
 
@@ -189,37 +189,37 @@ row_clear(struct mu_status_resource *row)
 
 /* What made it active did so with the parameters of today, so to say. */
 static void
-reloaded_note(struct course *course, struct mu_status_resource *row,
+reloaded_note(struct simulation *simulation, struct mu_status_resource *row,
               const struct mu_action *action)
 {
-    struct mu_status_op *ops = mu_arena_copy(course->arena, row->ops,
+    struct mu_status_op *ops = mu_arena_copy(simulation->arena, row->ops,
                                              row->ops_count * sizeof(*ops));
 
     for (uint32_t i = 0; i < row->ops_count; i++) {
         if (ops[i].key.interval_ms == 0 && !ops[i].is_failure) {
-            ops[i].digest_all = digest_of(course, action, "start", 0);
+            ops[i].digest_all = digest_of(simulation, action, "start", 0);
         }
     }
     row->ops = ops;
 }
 
 static void
-failure_put(struct course *course, const struct mu_action *action,
+failure_put(struct simulation *simulation, const struct mu_action *action,
             const struct mu_status_op *op)
 {
     const struct mu_failcount_failure failure = {
         .op = op->key,
         .is_start_fatal = action->is_failure_fatal,
-        .now_ms = course->snapshot->now_ms};
+        .now_ms = simulation->snapshot->now_ms};
 
-    mu_inject_count_failure(course->arena, &course->status->nodes[action->node],
+    mu_inject_count_failure(simulation->arena, &simulation->status->nodes[action->node],
                             &failure, false);
 }
 
 /* The agent has answered 'rc': what the cluster would write down. A failure needs no
  * entry besides, since the newest one tells of it. */
 static void
-result_put(struct course *course, struct mu_status_resource *row,
+result_put(struct simulation *simulation, struct mu_status_resource *row,
            const struct mu_action *action, int32_t rc)
 {
     const char *name = action->op.name;
@@ -229,17 +229,17 @@ result_put(struct course *course, struct mu_status_resource *row,
         .rc = rc,
         .expected_rc = action->expected_rc,
         .status = MU_OP_STATUS_DONE,
-        .last_change_ms = course->snapshot->now_ms,
-        .last_run_ms = course->snapshot->now_ms,
+        .last_change_ms = simulation->snapshot->now_ms,
+        .last_run_ms = simulation->snapshot->now_ms,
         .migrate_source = meta_of(action, "migrate_source"),
         .migrate_target = meta_of(action, "migrate_target"),
-        .on_node = course->status->nodes[action->node].name,
+        .on_node = simulation->status->nodes[action->node].name,
         .transition = -1,
     };
     const struct mu_status_mark mark = mu_status_mark(&op);
 
     if (mark.is_reload) {
-        reloaded_note(course, row, action);
+        reloaded_note(simulation, row, action);
     }
     if (!mark.is_newest) {
         return;
@@ -250,17 +250,17 @@ result_put(struct course *course, struct mu_status_resource *row,
     row->class_name = action->agent.class_name;
     row->provider = action->agent.provider;
     row->type = action->agent.type;
-    op.call_id = course->next_call_id++;
-    op.digest_all = digest_of(course, action, name, action->op.interval_ms);
-    mu_status_put_op(course->arena, row, &op);
+    op.call_id = simulation->next_call_id++;
+    op.digest_all = digest_of(simulation, action, name, action->op.interval_ms);
+    mu_status_put_op(simulation->arena, row, &op);
     if (mark.is_failure) {
-        failure_put(course, action, &op);
+        failure_put(simulation, action, &op);
     }
 }
 
 /* What is not true any more. */
 static void
-history_cut(struct course *course, struct mu_status_resource *row,
+history_prune(struct simulation *simulation, struct mu_status_resource *row,
             const struct mu_action *action)
 {
     const bool is_cancel = action->task == MU_TASK_CANCEL;
@@ -272,96 +272,96 @@ history_cut(struct course *course, struct mu_status_resource *row,
         row_clear(row);
     } else if (is_cancel || action->task == MU_TASK_STOP ||
                action->task == MU_TASK_MIGRATE_TO) {
-        mu_status_forget_ops(course->arena, row, &recurring);
+        mu_status_remove_ops(simulation->arena, row, &recurring);
     }
 }
 
 /* What could not be stopped is left in the role that its monitors have told. */
 static void
-act_on_resource(struct course *course, const struct mu_action *action, bool is_ok)
+resource_action_apply(struct simulation *simulation, const struct mu_action *action, bool is_ok)
 {
-    struct mu_status_resource *row = row_get(course, action);
+    struct mu_status_resource *row = row_get(simulation, action);
 
-    course->status->nodes[action->node].is_seen = true; /* Else its history would not count. */
+    simulation->status->nodes[action->node].is_seen = true; /* Else its history would not count. */
     if (is_ok) {
-        history_cut(course, row, action);
+        history_prune(simulation, row, action);
     }
     if (action->task != MU_TASK_CANCEL && action->task != MU_TASK_DELETE) {
-        result_put(course, row, action,
+        result_put(simulation, row, action,
                    is_ok ? action->expected_rc : MU_INJECT_RC_BROKEN);
     }
 }
 
 /* A node that was fenced, or left in order, runs nothing. */
 static void
-node_end(struct course *course, uint32_t node)
+node_set_down(struct simulation *simulation, uint32_t node)
 {
-    mu_status_end_node(&course->status->nodes[node]);
-    for (size_t i = 0; i < course->nodes[node].items.count; i++) {
+    mu_status_set_node_down(&simulation->status->nodes[node]);
+    for (size_t i = 0; i < simulation->nodes[node].items.count; i++) {
         /* What is locked to it stays so. */
-        course->nodes[node].items.items[i].ops_count = 0;
+        simulation->nodes[node].items.items[i].ops_count = 0;
     }
 }
 
 /* Fail counts, and the failures that they count. */
 static void
-failures_forget(struct course *course, const struct mu_action *action)
+failures_clear(struct simulation *simulation, const struct mu_action *action)
 {
     const struct mu_op any = {action->op.resource, NULL, -1};
     const struct mu_status_op failures = {.is_failure = true};
-    struct mu_status_node *status = &course->status->nodes[action->node];
+    struct mu_status_node *status = &simulation->status->nodes[action->node];
 
     for (uint32_t i = status->attributes_count; i > 0; i--) {
         const char *name = status->attributes[i - 1].name;
         struct mu_failcount_key key;
 
         if (mu_failcount_read(name, &key) && mu_failcount_is_of(&key, &any)) {
-            mu_inject_set_attribute(course->arena, status, name, NULL);
+            mu_inject_set_attribute(simulation->arena, status, name, NULL);
         }
     }
-    mu_status_forget_ops(course->arena, row_get(course, action), &failures);
+    mu_status_remove_ops(simulation->arena, row_get(simulation, action), &failures);
 }
 
 /* Changes of what is known, without any agent. */
 static void
-act_on_node(struct course *course, const struct mu_action *action)
+node_action_apply(struct simulation *simulation, const struct mu_action *action)
 {
     if (action->task == MU_TASK_SHUTDOWN) {
-        node_end(course, action->node);
+        node_set_down(simulation, action->node);
     } else if (action->task == MU_TASK_CLEAR_FAILCOUNT) {
-        failures_forget(course, action);
+        failures_clear(simulation, action);
     } else if (action->task == MU_TASK_DELETE ||
                action->task == MU_TASK_LRM_DELETE) {
-        row_clear(row_get(course, action));
+        row_clear(row_get(simulation, action));
     }
 }
 
 /* A connection that has started or stopped takes its node with it. */
 static void
-connection_act(struct course *course, const struct mu_action *action)
+connection_action_apply(struct simulation *simulation, const struct mu_action *action)
 {
-    const struct mu_config *config = course->snapshot->config;
+    const struct mu_config *config = simulation->snapshot->config;
     uint32_t remote = action->primitive == MU_PLAN_NONE
                           ? MU_CONFIG_NONE
                           : config->resources[action->primitive].remote_node;
-    uint32_t index = remote == MU_CONFIG_NONE ? MU_PLAN_NONE : course->by_config[remote];
-    struct mu_status_node *node = index == MU_PLAN_NONE ? NULL : &course->status->nodes[index];
+    uint32_t index = remote == MU_CONFIG_NONE ? MU_PLAN_NONE : simulation->by_config[remote];
+    struct mu_status_node *node = index == MU_PLAN_NONE ? NULL : &simulation->status->nodes[index];
     bool is_live = node && node->remote_state != MU_REMOTE_STATE_UNSET;
 
     if (node && action->task == MU_TASK_START) {
         node->is_seen = true;
         node->is_fenced = false;
-        if (!is_live && !course->plan->nodes_before[index].is_online) {
+        if (!is_live && !simulation->plan->nodes_before[index].is_online) {
             /* The request belongs to the previous connection. */
-            mu_inject_set_attribute(course->arena, node, "shutdown", NULL);
+            mu_inject_set_attribute(simulation->arena, node, "shutdown", NULL);
         }
         if (is_live && node->remote_state != MU_REMOTE_STATE_UNCLEAN) {
             node->remote_state = MU_REMOTE_STATE_ONLINE;
         }
     } else if (is_live && action->task == MU_TASK_STOP &&
                node->remote_state == MU_REMOTE_STATE_ONLINE &&
-               course->plan->nodes_before[index].is_online &&
-               !course->plan->nodes_after[index].is_online) {
+               simulation->plan->nodes_before[index].is_online &&
+               !simulation->plan->nodes_after[index].is_online) {
         node->remote_state = MU_REMOTE_STATE_DOWN;
     }
 }
@@ -369,74 +369,74 @@ connection_act(struct course *course, const struct mu_action *action)
 /* A guest comes back in the same plan, and its agents are taken to set their promotion scores
  * again: otherwise the next plan would demote what this one has promoted. */
 static void
-node_fence(struct course *course, uint32_t index)
+node_fence(struct simulation *simulation, uint32_t index)
 {
-    struct mu_status_node *node = &course->status->nodes[index];
+    struct mu_status_node *node = &simulation->status->nodes[index];
     bool is_guest = node->config_node != MU_CONFIG_NONE &&
-                    course->snapshot->config->nodes[node->config_node].container != MU_CONFIG_NONE;
+                    simulation->snapshot->config->nodes[node->config_node].container != MU_CONFIG_NONE;
     const struct mu_pair *old = node->attributes;
     uint32_t count = is_guest ? node->attributes_count : 0;
 
-    course->nodes[index].items.count = 0;
-    node_end(course, index);
+    simulation->nodes[index].items.count = 0;
+    node_set_down(simulation, index);
     node->is_fenced = node->is_remote;
     for (uint32_t i = 0; i < count; i++) {
         if (strncmp(old[i].name, "master-", strlen("master-")) == 0) {
-            mu_inject_set_attribute(course->arena, node, old[i].name, old[i].value);
+            mu_inject_set_attribute(simulation->arena, node, old[i].name, old[i].value);
         }
     }
 }
 
 /* A container that stops, unless it has migrated, takes its guest with it. */
 static void
-container_act(struct course *course, const struct mu_action *action)
+container_action_apply(struct simulation *simulation, const struct mu_action *action)
 {
-    const struct mu_config *config = course->snapshot->config;
+    const struct mu_config *config = simulation->snapshot->config;
     uint32_t guest = action->primitive == MU_PLAN_NONE
                          ? MU_CONFIG_NONE
                          : config->resources[action->primitive].guest_node;
-    uint32_t index = guest == MU_CONFIG_NONE ? MU_PLAN_NONE : course->by_config[guest];
+    uint32_t index = guest == MU_CONFIG_NONE ? MU_PLAN_NONE : simulation->by_config[guest];
 
     if (index == MU_PLAN_NONE || action->task != MU_TASK_STOP ||
-        course->status->nodes[index].remote_state == MU_REMOTE_STATE_UNSET) {
+        simulation->status->nodes[index].remote_state == MU_REMOTE_STATE_UNSET) {
         return;
     }
-    for (uint32_t i = 0; i < course->status->nodes_count; i++) {
-        const struct mu_status_resource *row = row_find(&course->nodes[i], action);
+    for (uint32_t i = 0; i < simulation->status->nodes_count; i++) {
+        const struct mu_status_resource *row = row_find(&simulation->nodes[i], action);
 
         if (row && is_active(row)) {
             return;
         }
     }
-    node_fence(course, index);
+    node_fence(simulation, index);
 }
 
 static void
-act(struct course *course, const struct mu_action *action)
+action_apply(struct simulation *simulation, const struct mu_action *action)
 {
     switch (action->kind) {
     case MU_ACTION_RESOURCE:
-        act_on_resource(course, action, true);
-        connection_act(course, action);
-        container_act(course, action);
+        resource_action_apply(simulation, action, true);
+        connection_action_apply(simulation, action);
+        container_action_apply(simulation, action);
         return;
     case MU_ACTION_FENCE:
         if (action->task == MU_TASK_FENCE_ON) {
             mu_inject_set_attribute(
-                course->arena, &course->status->nodes[action->node],
+                simulation->arena, &simulation->status->nodes[action->node],
                 "#node-unfenced",
-                mu_text_make(course->arena, "%lld",
-                             (long long)(course->snapshot->now_ms / 1000)));
+                mu_text_make(simulation->arena, "%lld",
+                             (long long)(simulation->snapshot->now_ms / 1000)));
         } else {
-            node_fence(course, action->node);
+            node_fence(simulation, action->node);
         }
         return;
     case MU_ACTION_NODE:
-        act_on_node(course, action);
+        node_action_apply(simulation, action);
         return;
     case MU_ACTION_PSEUDO:
         if (mu_plan_is_implied_fencing(action)) {
-            node_fence(course, action->node);
+            node_fence(simulation, action->node);
         }
         return;
     }
@@ -445,9 +445,9 @@ act(struct course *course, const struct mu_action *action)
 /* What was under way before the plan, and was not done again, has succeeded.
  * Recurring operations are always under way. */
 static void
-pending_end(struct course *course, struct mu_status_resource *row)
+pending_end(struct simulation *simulation, struct mu_status_resource *row)
 {
-    struct mu_status_op *ops = mu_arena_copy(course->arena, row->ops,
+    struct mu_status_op *ops = mu_arena_copy(simulation->arena, row->ops,
                                              row->ops_count * sizeof(*ops));
 
     for (uint32_t i = 0; i < row->ops_count; i++) {
@@ -460,7 +460,7 @@ pending_end(struct course *course, struct mu_status_resource *row)
         op.status = MU_OP_STATUS_DONE;
         op.rc = op.expected_rc < 0 ? MU_RC_OK : op.expected_rc;
         if (op.call_id < 0) {
-            op.call_id = course->next_call_id++;
+            op.call_id = simulation->next_call_id++;
         }
         for (; at > 0 && ops[at - 1].call_id > op.call_id; at--) {
             ops[at] = ops[at - 1];
@@ -471,32 +471,32 @@ pending_end(struct course *course, struct mu_status_resource *row)
 }
 
 static void
-rows_write(struct course *course)
+rows_write(struct simulation *simulation)
 {
-    for (uint32_t i = 0; i < course->status->nodes_count; i++) {
-        const struct rows *rows = &course->nodes[i];
+    for (uint32_t i = 0; i < simulation->status->nodes_count; i++) {
+        const struct rows *rows = &simulation->nodes[i];
         struct mu_status_resource *resources = mu_arena_new(
-            course->arena, struct mu_status_resource, rows->items.count + 1);
+            simulation->arena, struct mu_status_resource, rows->items.count + 1);
         uint32_t count = 0;
 
         for (size_t k = 0; k < rows->items.count; k++) {
             struct mu_status_resource *row = &rows->items.items[k];
 
-            pending_end(course, row);
+            pending_end(simulation, row);
             if (row->ops_count > 0 || row->shutdown_lock_ms != 0) {
                 resources[count++] = *row;
             }
         }
-        course->status->nodes[i].resources = resources;
-        course->status->nodes[i].resources_count = count;
+        simulation->status->nodes[i].resources = resources;
+        simulation->status->nodes[i].resources_count = count;
     }
 }
 
 struct mu_snapshot *
-mu_inject_plan_but(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+mu_inject_plan_with_failure(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                    const struct mu_plan *plan, uint32_t failed)
 {
-    struct course course = {.arena = arena,
+    struct simulation simulation = {.arena = arena,
                             .snapshot = snapshot,
                             .plan = plan,
                             .params = mu_params_cache_new(arena, snapshot),
@@ -505,7 +505,7 @@ mu_inject_plan_but(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     struct mu_snapshot *after = mu_arena_new(arena, struct mu_snapshot, 1);
     bool is_moving = true;
 
-    rows_read(&course);
+    rows_read(&simulation);
     /* The plan has no cycle, so each pass does at least one action. */
     while (is_moving) {
         is_moving = false;
@@ -517,7 +517,7 @@ mu_inject_plan_but(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                 is_ready = is_done[one->after[k]];
             }
             if (is_ready) {
-                act(&course, one);
+                action_apply(&simulation, one);
                 is_done[i] = true;
                 is_moving = true;
             }
@@ -525,11 +525,11 @@ mu_inject_plan_but(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     if (failed != MU_PLAN_NONE && !plan->actions[failed].in_flight &&
         plan->actions[failed].kind == MU_ACTION_RESOURCE) {
-        act_on_resource(&course, &plan->actions[failed], false);
+        resource_action_apply(&simulation, &plan->actions[failed], false);
     }
-    rows_write(&course);
+    rows_write(&simulation);
     *after = *snapshot;
-    after->status = course.status;
+    after->status = simulation.status;
     return after;
 }
 
@@ -537,5 +537,5 @@ struct mu_snapshot *
 mu_inject_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                const struct mu_plan *plan)
 {
-    return mu_inject_plan_but(arena, snapshot, plan, MU_PLAN_NONE);
+    return mu_inject_plan_with_failure(arena, snapshot, plan, MU_PLAN_NONE);
 }

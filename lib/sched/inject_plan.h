@@ -22,7 +22,7 @@ struct mu_snapshot *mu_inject_plan(struct mu_arena *arena,
 
 /* As mu_inject_plan(), but the action at index 'failed' fails (without any effect if it
  * has no agent), and the actions that wait for it do not run. */
-struct mu_snapshot *mu_inject_plan_but(struct mu_arena *arena,
+struct mu_snapshot *mu_inject_plan_with_failure(struct mu_arena *arena,
                                        const struct mu_snapshot *snapshot,
                                        const struct mu_plan *plan, uint32_t failed);
 

@@ -15,7 +15,7 @@ struct places {
 };
 
 bool
-mu_intent_is_below(const struct mu_config *config, uint32_t primitive,
+mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive,
                    uint32_t resource)
 {
     while (primitive != MU_CONFIG_NONE && primitive != resource) {
@@ -33,7 +33,7 @@ mu_intent_has_copies(const struct mu_config *config, uint32_t resource)
 }
 
 static bool
-is_change(enum mu_task task)
+is_state_change(enum mu_task task)
 {
     return task == MU_TASK_START || task == MU_TASK_STOP ||
            task == MU_TASK_PROMOTE || task == MU_TASK_DEMOTE ||
@@ -41,7 +41,7 @@ is_change(enum mu_task task)
 }
 
 static struct places
-look(const struct mu_override *override, const struct mu_snapshot *snapshot,
+placements_collect(const struct mu_override *override, const struct mu_snapshot *snapshot,
      const struct mu_plan *plan)
 {
     const struct mu_config *config = snapshot->config;
@@ -51,7 +51,7 @@ look(const struct mu_override *override, const struct mu_snapshot *snapshot,
         const struct mu_plan_placement *one = &plan->before[i];
         uint32_t host;
 
-        if (!mu_intent_is_below(config, one->primitive, override->resource)) {
+        if (!mu_intent_is_descendant(config, one->primitive, override->resource)) {
             continue;
         }
         places.is_changing = places.is_changing || one->is_pending;
@@ -71,8 +71,8 @@ look(const struct mu_override *override, const struct mu_snapshot *snapshot,
 
         places.is_changing =
             places.is_changing ||
-            (one->kind == MU_ACTION_RESOURCE && is_change(one->task) &&
-             mu_intent_is_below(config, one->primitive, override->resource));
+            (one->kind == MU_ACTION_RESOURCE && is_state_change(one->task) &&
+             mu_intent_is_descendant(config, one->primitive, override->resource));
     }
     return places;
 }
@@ -95,7 +95,7 @@ mu_intent_is_met(const struct mu_override *override,
     if (!override->is_once) {
         return false;
     }
-    places = look(override, snapshot, plan);
+    places = placements_collect(override, snapshot, plan);
     if (places.is_changing) {
         return false;
     }

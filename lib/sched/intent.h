@@ -28,7 +28,7 @@ bool mu_intent_is_lasting(struct mu_arena *arena,
 
 /* Tells whether the primitive at index 'primitive' is the resource at index
  * 'resource' or in it. */
-bool mu_intent_is_below(const struct mu_config *config, uint32_t primitive,
+bool mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive,
                         uint32_t resource);
 
 /* Returns the node of 'one', which is among the placements 'all'; for a part of a bundle, the node

@@ -621,7 +621,7 @@ threshold_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     if (resource->children_count > 0 ||
         mu_action_find(resource, mu_key(MU_VERB_CLEAR_FAILCOUNT), node) ||
-        !mu_failure_is_too_often(sched, resource, node)) {
+        !mu_failure_is_at_threshold(sched, resource, node)) {
         return;
     }
     /* Instances of an anonymous clone cannot be told apart: one that fails

@@ -46,7 +46,7 @@ probes_find(struct gating *gating)
 
 /* Only what has not begun can wait. The move of a connection disturbs no service. */
 static bool
-disturbs(const struct mu_config *config, const struct mu_action *action)
+is_disruptive(const struct mu_config *config, const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE && action->in_flight == 0 &&
            action->primitive != MU_CONFIG_NONE &&
@@ -56,7 +56,7 @@ disturbs(const struct mu_config *config, const struct mu_action *action)
 }
 
 static uint32_t
-tie_find(struct gating *gating, uint32_t resource)
+component_find(struct gating *gating, uint32_t resource)
 {
     while (gating->ties[resource] != resource) {
         gating->ties[resource] = gating->ties[gating->ties[resource]];
@@ -66,22 +66,22 @@ tie_find(struct gating *gating, uint32_t resource)
 }
 
 static void
-tie_add(struct gating *gating, uint32_t a, uint32_t b)
+components_join(struct gating *gating, uint32_t a, uint32_t b)
 {
     if (a != MU_CONFIG_NONE && b != MU_CONFIG_NONE) {
-        gating->ties[tie_find(gating, a)] = tie_find(gating, b);
+        gating->ties[component_find(gating, a)] = component_find(gating, b);
     }
 }
 
 static void
-tie_sets(struct gating *gating, const struct mu_config_set *sets,
+sets_join(struct gating *gating, const struct mu_config_set *sets,
          uint32_t sets_count)
 {
     uint32_t first = MU_CONFIG_NONE;
 
     for (uint32_t i = 0; i < sets_count; i++) {
         for (uint32_t k = 0; k < sets[i].resources_count; k++) {
-            tie_add(gating, sets[i].resources[k], first);
+            components_join(gating, sets[i].resources[k], first);
             first = sets[i].resources[k];
         }
     }
@@ -90,7 +90,7 @@ tie_sets(struct gating *gating, const struct mu_config_set *sets,
 /* Resources are tied by groups and by whatever places or orders one with
  * regard to another. */
 static void
-ties_make(struct gating *gating)
+components_make(struct gating *gating)
 {
     const struct mu_config *config = gating->snapshot->config;
 
@@ -100,17 +100,17 @@ ties_make(struct gating *gating)
         gating->ties[i] = i;
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        tie_add(gating, i, config->resources[i].parent);
+        components_join(gating, i, config->resources[i].parent);
     }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
-        tie_add(gating, config->colocations[i].dependent,
+        components_join(gating, config->colocations[i].dependent,
                 config->colocations[i].primary);
-        tie_sets(gating, config->colocations[i].sets,
+        sets_join(gating, config->colocations[i].sets,
                  config->colocations[i].sets_count);
     }
     for (uint32_t i = 0; i < config->orders_count; i++) {
-        tie_add(gating, config->orders[i].first, config->orders[i].then);
-        tie_sets(gating, config->orders[i].sets, config->orders[i].sets_count);
+        components_join(gating, config->orders[i].first, config->orders[i].then);
+        sets_join(gating, config->orders[i].sets, config->orders[i].sets_count);
     }
 }
 
@@ -222,7 +222,7 @@ gate_get(struct gating *gating, uint32_t tie)
     for (uint32_t i = 0; i < gating->probes_count; i++) {
         const struct mu_action *probe = &gating->actions[gating->probes[i]];
 
-        if (tie == all || tie_find(gating, probe->primitive) == tie) {
+        if (tie == all || component_find(gating, probe->primitive) == tie) {
             *mu_vec_add(gating->arena, &after) = gating->probes[i];
         }
     }
@@ -242,7 +242,7 @@ action_order(struct gating *gating, uint32_t index)
         !is_forced(gating, action) && has_restart(gating, action);
     uint32_t gate = gate_get(
         gating, waits_for_all ? gating->snapshot->config->resources_count
-                               : tie_find(gating, action->primitive));
+                               : component_find(gating, action->primitive));
 
     for (uint32_t i = 0; i < action->after_count; i++) {
         after[i] = action->after[i];
@@ -273,16 +273,16 @@ mu_probe_gate_order(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     probes_find(&gating);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        is_needed |= disturbs(snapshot->config, &plan->actions[i]);
+        is_needed |= is_disruptive(snapshot->config, &plan->actions[i]);
     }
     if (gating.probes_count == 0 || !is_needed) {
         return plan;
     }
-    ties_make(&gating);
+    components_make(&gating);
     gates_make(&gating);
     before_mark(&gating);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (disturbs(snapshot->config, &plan->actions[i]) && !gating.is_before[i]) {
+        if (is_disruptive(snapshot->config, &plan->actions[i]) && !gating.is_before[i]) {
             action_order(&gating, i);
         }
     }

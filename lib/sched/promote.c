@@ -127,7 +127,7 @@ mu_promote_add_scores(struct mu_sched *sched, struct mu_sched_resource *clone)
     clone->is_promoted_set = true;
     for (uint32_t i = 0; i < clone->children_count; i++) {
         struct mu_sched_resource *instance = clone->children[i];
-        int32_t *notes = mu_explain_blank(sched);
+        int32_t *notes = mu_explain_new_scores(sched);
         bool has_notes = false;
 
         instance->promotion_best = instance->priority;
@@ -350,7 +350,7 @@ base_note(const struct casting *casting)
 {
     struct mu_sched *sched = casting->sched;
     struct mu_sched_resource *clone = casting->clone;
-    int32_t *before = mu_explain_blank(sched);
+    int32_t *before = mu_explain_new_scores(sched);
 
     for (uint32_t i = 0; before && i < sched->nodes_count; i++) {
         before[i] = clone->scores[i] == MU_SCORE_ABSENT ? MU_SCORE_ABSENT : 0;

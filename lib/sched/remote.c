@@ -115,7 +115,7 @@ unclean_host(const struct mu_sched *sched, const struct mu_sched_resource *resou
 }
 
 static void
-derived_judge(struct mu_sched *sched, struct mu_sched_node *node)
+derived_state_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
 {
     const struct mu_sched_resource *connection = node->connection;
     const struct mu_sched_resource *container = connection->container;
@@ -141,7 +141,7 @@ derived_judge(struct mu_sched *sched, struct mu_sched_node *node)
 }
 
 static void
-hold(struct mu_sched_node *node)
+node_hold(struct mu_sched_node *node)
 {
     node->is_online = true;
     node->is_held = true;
@@ -165,7 +165,7 @@ may_recover(const struct mu_sched *sched, const struct mu_sched_node *node)
 }
 
 static void
-stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
+reported_state_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
 {
     const struct mu_sched_resource *container =
         node->connection ? node->connection->container : NULL;
@@ -185,7 +185,7 @@ stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
     } else if (state == MU_REMOTE_STATE_ONLINE) {
         node->is_online = true;
     } else {
-        hold(node);
+        node_hold(node);
     }
     if (!container && mu_node_state_is_to_end(sched, node->index)) {
         node->is_held = false;
@@ -195,15 +195,15 @@ stated_judge(struct mu_sched *sched, struct mu_sched_node *node)
 }
 
 static void
-online_judge(struct mu_sched *sched, struct mu_sched_node *node)
+online_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
 {
     const struct mu_sched_resource *connection = node->connection;
 
     node->is_judged = true;
     if (node->is_live) {
-        stated_judge(sched, node);
+        reported_state_evaluate(sched, node);
     } else if (connection) {
-        derived_judge(sched, node);
+        derived_state_evaluate(sched, node);
     }
     if (connection && connection->role == MU_ROLE_STARTED &&
         connection->next_role == MU_ROLE_STOPPED) {
@@ -237,7 +237,7 @@ orphan_link(struct mu_sched *sched, const struct mu_sched_node *node)
 }
 
 void
-mu_remote_judge(struct mu_sched *sched, struct mu_sched_node *node)
+mu_remote_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
 {
     bool is_leaving;
 
@@ -248,7 +248,7 @@ mu_remote_judge(struct mu_sched *sched, struct mu_sched_node *node)
     }
     mu_node_state_read_flags(sched, node);
     node->is_shutting_down |= is_leaving;
-    online_judge(sched, node);
+    online_evaluate(sched, node);
     if (!node->is_live && !node->needs_reset) {
         node->is_unclean = false;
         node->is_unseen = false;
@@ -271,7 +271,7 @@ mu_remote_reset(struct mu_sched *sched, struct mu_sched_resource *connection)
 
 /* If a removed guest cannot be asked to stop what it runs, the stop of its container does that. */
 static void
-former_guest_judge(struct mu_sched *sched, const struct mu_sched_resource *connection)
+former_guest_evaluate(struct mu_sched *sched, const struct mu_sched_resource *connection)
 {
     struct mu_sched_node *node = &sched->nodes[connection->remote_node];
     struct mu_sched_resource *container = connection->container;
@@ -313,7 +313,7 @@ node_conclude(struct mu_sched *sched, struct mu_sched_node *node)
     }
     if (!node->is_judged) {
         mu_node_state_read_modes(sched, node);
-        online_judge(sched, node);
+        online_evaluate(sched, node);
     }
     if (connection && node->is_live) {
         live_conclude(node);
@@ -326,7 +326,7 @@ node_conclude(struct mu_sched *sched, struct mu_sched_node *node)
 /* A node whose history is not read is down. Its transient attributes, fail counts among them, are
  * left over, and are deleted when it connects. */
 static void
-unread_forget(struct mu_sched *sched)
+stale_attributes_clear(struct mu_sched *sched)
 {
     struct mu_status *status = NULL;
 
@@ -381,10 +381,10 @@ mu_remote_conclude(struct mu_sched *sched)
         former_container_link(sched, resource);
         if (resource->former_container && resource->container &&
             resource->remote_node != MU_STATE_NONE) {
-            former_guest_judge(sched, resource);
+            former_guest_evaluate(sched, resource);
         }
     }
-    unread_forget(sched);
+    stale_attributes_clear(sched);
     for (size_t i = 0; i < sched->resources.count; i++) {
         struct mu_sched_resource *container = sched->resources.items[i];
         uint32_t host = container->must_restart ? restart_host(sched, container) : MU_STATE_NONE;

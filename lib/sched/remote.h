@@ -27,7 +27,7 @@ bool mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node
 void mu_remote_presume(struct mu_sched *sched);
 
 /* Sets the flags of 'node', before its history is read. */
-void mu_remote_judge(struct mu_sched *sched, struct mu_sched_node *node);
+void mu_remote_evaluate(struct mu_sched *sched, struct mu_sched_node *node);
 
 /* Draws the conclusions from all histories. */
 void mu_remote_conclude(struct mu_sched *sched);

@@ -14,7 +14,7 @@ enum reach {
 };
 
 static enum reach
-reach_of(const struct mu_sched *sched, const struct mu_sched_node *node)
+reachability_of(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
     const struct mu_sched_resource *connection = node->connection;
     uint32_t host = mu_state_current_node(sched, connection);
@@ -48,7 +48,7 @@ reach_of(const struct mu_sched *sched, const struct mu_sched_node *node)
 bool
 mu_remote_order_is_failed(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
-    return node->connection && !node->is_guest && reach_of(sched, node) == REACH_FAILED;
+    return node->connection && !node->is_guest && reachability_of(sched, node) == REACH_FAILED;
 }
 
 static void
@@ -93,7 +93,7 @@ machine_order(struct mu_sched *sched, struct mu_sched_action *action)
 {
     const struct mu_sched_node *node = &sched->nodes[action->node];
     struct mu_sched_resource *connection = node->connection;
-    enum reach reach = reach_of(sched, node);
+    enum reach reach = reachability_of(sched, node);
     enum mu_verb verb = verb_of(action);
 
     if (node->is_live && !mu_state_is_well(node)) {

@@ -76,7 +76,7 @@ void
 mu_remote_place_constrain(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     if (sched->has_remote && !sched->remote_bans && sched->annotator) {
-        sched->remote_bans = mu_explain_blank(sched);
+        sched->remote_bans = mu_explain_new_scores(sched);
         for (uint32_t i = 0; i < sched->nodes_count; i++) {
             if (sched->nodes[i].connection) {
                 sched->remote_bans[i] = -MU_SCORE_INFINITY;
@@ -224,7 +224,7 @@ is_stranded(const struct mu_sched *sched, const struct mu_sched_resource *connec
 /* Returns how well 'member' suits a stranded connection; 0: not at all. On a member in
  * maintenance the connection stays, and so do the resources of its node. */
 static int
-refuge_rank(const struct mu_sched *sched, const struct mu_sched_resource *connection,
+fallback_node_rank(const struct mu_sched *sched, const struct mu_sched_resource *connection,
             uint32_t member)
 {
     enum { USABLE = 1, UNTRIED = 2, MAINTAINED = 4, ALLOWED = 8, HOST = 16, STARTING = 32 };
@@ -253,7 +253,7 @@ mu_remote_place_rescue(struct mu_sched *sched, struct mu_sched_resource *connect
         return false;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        int rank = refuge_rank(sched, connection, i);
+        int rank = fallback_node_rank(sched, connection, i);
 
         if (rank > best_rank) {
             best = i;

@@ -12,7 +12,7 @@
 #include "sched/outline.h"
 #include "sched/promote.h"
 #include "sched/recurring.h"
-#include "sched/spare.h"
+#include "sched/deferred_stop.h"
 
 /* Instances that are not told apart have no number, whatever the history calls
  * those that are too many. */
@@ -781,7 +781,7 @@ mu_result_make(struct mu_sched *sched)
     ordered = mu_arena_new(sched->arena, struct mu_sched_action *,
                            (size_t)picked.count + 1);
     sort(sched, &picked, ordered);
-    if (mu_spare_order(sched, ordered, picked.count)) {
+    if (mu_deferred_stop_order(sched, ordered, picked.count)) {
         picked = (struct mu_loop_rest){0};
         pick(sched, &picked);
         sort(sched, &picked, ordered);

@@ -21,7 +21,7 @@ is_unsettled(const struct mu_plan *plan, const struct mu_action *action)
 
 /* Returns when something was last done to 'resource', or 0. */
 static int64_t
-touched_ms(const struct mu_status_resource *resource)
+last_operation_ms(const struct mu_status_resource *resource)
 {
     int64_t newest_ms = 0;
 
@@ -45,7 +45,7 @@ settled_ms(const struct mu_snapshot *snapshot, const struct mu_action *action)
 
     for (uint32_t i = 0; i < node->resources_count; i++) {
         if (strcmp(node->resources[i].id, action->op.resource) == 0) {
-            return touched_ms(&node->resources[i]);
+            return last_operation_ms(&node->resources[i]);
         }
     }
     return 0;

@@ -525,7 +525,7 @@ mu_transition_act(struct mu_sched *sched, struct mu_sched_resource *resource)
         mu_clone_act(sched, resource);
         break;
     case MU_RESOURCE_BUNDLE:
-        mu_bundle_plan_act(sched, resource);
+        mu_bundle_plan_create_actions(sched, resource);
         break;
     }
 }

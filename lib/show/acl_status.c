@@ -38,7 +38,7 @@ has_same_text(const struct mu_status_resource *a, const struct mu_status_resourc
 
 /* Returns false if an equivalent history has been kept. */
 static bool
-history_remember(struct abridger *abridger, const struct mu_status_resource *history)
+history_add_unique(struct abridger *abridger, const struct mu_status_resource *history)
 {
     uint32_t at = mu_index_find(&abridger->ids, history->id);
 
@@ -60,7 +60,7 @@ node_abridge(struct abridger *abridger, struct mu_status_node *node)
 
     for (uint32_t i = 0; i < node->resources_count; i++) {
         /* Without any history, the node would lose its <lrm>. */
-        if (history_remember(abridger, &node->resources[i]) ||
+        if (history_add_unique(abridger, &node->resources[i]) ||
             mu_text_equal_or_null(node->resources[i].id, abridger->resource) ||
             (histories.count == 0 && i + 1 == node->resources_count)) {
             *mu_vec_add(abridger->arena, &histories) = node->resources[i];

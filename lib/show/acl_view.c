@@ -70,7 +70,7 @@ names_collect(struct mu_acl_view *view)
 {
     const struct mu_doc_element *root = mu_doc_root(view->cib);
 
-    view->is_blind = true;
+    view->is_all_hidden = true;
     view->is_status_hidden = false;
     mu_index_init(&view->visible, &view->arena);
     mu_index_init(&view->hidden, &view->arena);
@@ -78,7 +78,7 @@ names_collect(struct mu_acl_view *view)
     for (const struct mu_doc_element *one = root; one;
          one = mu_doc_walk(one, root)) {
         if (mu_acl_get(view->acl, one, NULL) != MU_ACL_HIDDEN) {
-            view->is_blind = false;
+            view->is_all_hidden = false;
             name_add(view, mu_doc_get(one, "id"), false);
             name_add(view, mu_doc_get(one, "uname"), false);
         }
@@ -192,12 +192,12 @@ status_add(struct mu_acl_view *view, const char *resource)
 static struct mu_doc *
 cib_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena *arena)
 {
-    const struct mu_sight sight = {
+    const struct mu_status_context context = {
         .state = state, .phase = MU_CORE_ACTIVE, .wall_ms = wall_ms};
     struct mu_span xml = {0};
     struct mu_doc *cib = NULL;
 
-    json_decref(mu_show_cib_apart(&sight, false, arena, &xml));
+    json_decref(mu_show_cib_apart(&context, false, arena, &xml));
     return xml.data && mu_doc_parse(xml, &cib, NULL) == 0 ? cib : NULL;
 }
 
@@ -210,13 +210,13 @@ view_fill(struct mu_acl_view *view, const char *resource)
         /* Who cannot be judged sees nothing. */
         mu_doc_free(view->cib);
         view->cib = NULL;
-        view->is_blind = true;
+        view->is_all_hidden = true;
         view->is_open = view->is_writer = false;
         return;
     }
     view->acl = mu_acl_make(&view->arena, view->is_reader ? NULL : view->cib, view->cib,
                             &view->user);
-    view->is_open = mu_acl_is_open(view->acl);
+    view->is_open = mu_acl_can_read_all(view->acl);
     names_collect(view);
     secrets_collect(view);
 }
@@ -260,7 +260,7 @@ mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
     view->user = (struct mu_acl_user){mu_arena_strdup(&view->arena, user->name),
                                       mu_arena_strdup(&view->arena, user->groups)};
     view->cib = cib_make(state, wall_ms, &view->arena);
-    view->is_asked = is_reader || !view->cib || mu_acl_is_asked(view->cib, &view->user);
+    view->is_asked = is_reader || !view->cib || mu_acl_is_enforced(view->cib, &view->user);
     if (!view->is_asked) {
         view->is_made = true;
         return NULL;

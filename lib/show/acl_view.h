@@ -27,7 +27,7 @@ struct mu_acl_view {
     bool is_made;
     bool is_asked; /* Else there is no limit. */
     bool is_open;  /* All may be seen. */
-    bool is_blind; /* Nothing may be. */
+    bool is_all_hidden; /* Nothing may be. */
     bool is_status_hidden; /* A node's state or a visible resource's history is. */
     bool is_reader; /* Sees all and changes nothing: no list was asked. */
     const struct mu_state *state;
@@ -62,30 +62,30 @@ bool mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_stat
 void mu_acl_view_include(struct mu_acl_view *view, const char *resource);
 
 /* Tells whether all of an answer or an event may be told. */
-bool mu_acl_view_is_clear(const struct mu_acl_view *view, const char *text,
+bool mu_acl_view_is_all_visible(const struct mu_acl_view *view, const char *text,
                           size_t size);
 
-/* Returns whether mu_acl_view_cut() removes 'item' from a list. */
+/* Returns whether mu_acl_view_filter() removes 'item' from a list. */
 bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
 
-/* Returns the text of a visible event as mu_acl_view_cut() leaves it, a new reference. 'view' is
+/* Returns the text of a visible event as mu_acl_view_filter() leaves it, a new reference. 'view' is
  * null for a client without restrictions. */
 json_t *mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event);
 
 /* Returns what of an answer or an event may be told, on the heap; null: nothing. */
-char *mu_acl_view_cut(struct mu_acl_view *view, const char *text, size_t size,
+char *mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size,
                       bool is_event);
 
-/* As mu_acl_view_cut(), for the results of mu_show_cib_apart() in the state of 'view', which has a
+/* As mu_acl_view_filter(), for the results of mu_show_cib_apart() in the state of 'view', which has a
  * CIB. Edits 'rest', and returns the XML. */
-struct mu_span mu_acl_view_cut_cib(struct mu_acl_view *view, struct mu_arena *arena,
+struct mu_span mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena,
                                    struct mu_span xml, json_t *rest);
 
-/* Puts back what stands as MU_NAMES_HIDDEN in the configuration that 'wish' brings: it
+/* Puts back what stands as MU_NAMES_HIDDEN in the configuration that 'request' brings: it
  * was read by somebody who may not see passwords, or comes from a report. -EINVAL with a
  * sentence when 'state' has no value for it. */
 MU_NODISCARD int mu_acl_view_restore(const struct mu_state *state,
-                                     struct mu_request *wish,
+                                     struct mu_request *request,
                                      struct mu_arena *scratch, struct mu_errbuf *err);
 
 #endif /* MU_SHOW_ACL_VIEW_H */

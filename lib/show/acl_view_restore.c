@@ -73,7 +73,7 @@ values_restore(const struct mu_doc *current, struct mu_doc_element *element,
 }
 
 int
-mu_acl_view_restore(const struct mu_state *state, struct mu_request *wish,
+mu_acl_view_restore(const struct mu_state *state, struct mu_request *request,
                     struct mu_arena *scratch, struct mu_errbuf *err)
 {
     static const char hidden[] = MU_NAMES_HIDDEN;
@@ -82,13 +82,13 @@ mu_acl_view_restore(const struct mu_state *state, struct mu_request *wish,
     struct mu_text_buffer text;
     int rc = 0;
 
-    if (wish->type != MU_REQUEST_CONFIG || !state ||
-        !memmem(wish->xml.data, wish->xml.size, hidden, sizeof(hidden) - 1) ||
+    if (request->type != MU_REQUEST_CONFIG || !state ||
+        !memmem(request->xml.data, request->xml.size, hidden, sizeof(hidden) - 1) ||
         mu_doc_parse(state->config_xml, &current, NULL) < 0) {
         return 0;
     }
     /* What is no XML is told by who looks at all of it. */
-    if (mu_doc_parse(wish->xml, &wanted, NULL) == 0) {
+    if (mu_doc_parse(request->xml, &wanted, NULL) == 0) {
         struct mu_doc_element *root = mu_doc_edit(wanted, mu_doc_root(wanted));
 
         for (struct mu_doc_element *one = root; one && rc == 0;
@@ -97,7 +97,7 @@ mu_acl_view_restore(const struct mu_state *state, struct mu_request *wish,
         }
         mu_text_buffer_init(&text, scratch);
         mu_doc_write_pretty(mu_doc_root(wanted), 0, &text);
-        wish->xml = (struct mu_span){(const unsigned char *)text.data, text.length};
+        request->xml = (struct mu_span){(const unsigned char *)text.data, text.length};
     }
     mu_doc_free(wanted);
     mu_doc_free(current);

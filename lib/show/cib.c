@@ -34,7 +34,7 @@ nodes_build(const struct mu_state *state)
 }
 
 json_t *
-mu_show_cib_apart(const struct mu_sight *sight, bool with_status,
+mu_show_cib_apart(const struct mu_status_context *sight, bool with_status,
                   struct mu_arena *scratch, struct mu_span *ret_xml)
 {
     const struct mu_state *state = sight->state;
@@ -100,7 +100,7 @@ mu_show_cib_apart(const struct mu_sight *sight, bool with_status,
 }
 
 json_t *
-mu_show_cib(const struct mu_sight *sight, bool with_status,
+mu_show_cib(const struct mu_status_context *sight, bool with_status,
             struct mu_arena *scratch)
 {
     struct mu_span xml;

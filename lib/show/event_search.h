@@ -30,7 +30,7 @@ MU_NODISCARD int mu_event_search_read(const json_t *request, struct mu_event_sea
 
 /* Searches the array 'events', which is in order of their numbers. 'view' is null for a client
  * without restrictions. Returns a new object with the fields notes, next and oldest, which must
- * still pass mu_acl_view_cut(). */
+ * still pass mu_acl_view_filter(). */
 json_t *mu_event_search_run(const struct mu_event_search *search, const json_t *events,
                             const struct mu_acl_view *view);
 

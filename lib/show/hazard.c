@@ -30,7 +30,7 @@ number_get(const json_t *object, const char *name)
 
 /* Returns why a device is not running: its recorded failure, if it has one. */
 static const char *
-device_lack(const struct mu_state *state, const char *device, struct mu_arena *arena)
+device_failure_reason(const struct mu_state *state, const char *device, struct mu_arena *arena)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *failure = mu_state_find_history(
@@ -55,7 +55,7 @@ static const char no_device[] = "no enabled fence device can fence this node";
 /* Returns why the devices of no fencing level can fence the node now, or null if those of one
  * can. The lease step does not count. */
 static const char *
-fencing_lack(const struct mu_state *state, const struct mu_state_node *node,
+unfenceable_reason(const struct mu_state *state, const struct mu_state_node *node,
              struct mu_arena *arena)
 {
     const struct mu_fence_way *ways;
@@ -78,7 +78,7 @@ fencing_lack(const struct mu_state *state, const struct mu_state_node *node,
             is_good = false;
             lack = ways[i].executor_id == 0
                        ? mu_text_make(arena, "no node is allowed to run fence device %s", device)
-                       : device_lack(state, device, arena);
+                       : device_failure_reason(state, device, arena);
         }
         if (is_good && has_device) {
             return NULL;
@@ -127,21 +127,21 @@ needs_fence_check(const struct mu_state_node *node)
 }
 
 static struct mu_audit_fault
-fault_of(const struct mu_sight *sight, const struct mu_state_node *node,
+fault_of(const struct mu_status_context *context, const struct mu_state_node *node,
          struct mu_arena *arena)
 {
-    const struct mu_config *config = sight->state->config;
+    const struct mu_config *config = context->state->config;
     struct mu_audit_fault fault = {.node = node->name};
 
     if (!needs_fence_check(node)) {
         return fault;
     }
-    fault.disk = text_get(sight->readings.disks, node->name, arena);
+    fault.disk = text_get(context->readings.disks, node->name, arena);
     if (config && config->options.fencing_enabled) {
-        fault.fencing = fencing_lack(sight->state, node, arena);
+        fault.fencing = unfenceable_reason(context->state, node, arena);
         if (!fault.fencing) {
             fault.fencing =
-                fencing_fault(sight->readings.fencing, node->name, arena);
+                fencing_fault(context->readings.fencing, node->name, arena);
         }
     }
     return fault;
@@ -234,9 +234,9 @@ unvoted_names(const struct mu_votes *votes, struct mu_arena *arena)
 /* ---- Interface ----------------------------------------------------------- */
 
 bool
-mu_hazard_is_in_ring(const struct mu_sight *sight, uint32_t node_id)
+mu_hazard_is_in_ring(const struct mu_status_context *context, uint32_t node_id)
 {
-    const json_t *rows = json_object_get(sight->readings.votes, "nodes");
+    const json_t *rows = json_object_get(context->readings.votes, "nodes");
 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
@@ -249,17 +249,17 @@ mu_hazard_is_in_ring(const struct mu_sight *sight, uint32_t node_id)
 }
 
 const struct mu_leases *
-mu_hazard_make_leases(const struct mu_sight *sight, struct mu_arena *arena)
+mu_hazard_make_leases(const struct mu_status_context *context, struct mu_arena *arena)
 {
     const struct mu_votes *votes;
 
-    if (!sight->snapshot) {
+    if (!context->snapshot) {
         return NULL;
     }
     /* A running cluster is never assumed to be armed, even before its votes are known. */
-    votes = votes_read(sight->readings.votes, arena);
-    return mu_leases_make(arena, sight->snapshot,
-                          votes ? votes : mu_votes_assume(arena, sight->snapshot->status));
+    votes = votes_read(context->readings.votes, arena);
+    return mu_leases_make(arena, context->snapshot,
+                          votes ? votes : mu_votes_assume(arena, context->snapshot->status));
 }
 
 /* How a member can be fenced. */
@@ -290,17 +290,17 @@ fencing_of(const struct mu_leases *leases, const struct mu_state_node *node, con
 }
 
 static void
-node_add(const struct mu_sight *sight, const struct mu_leases *leases,
+node_add(const struct mu_status_context *context, const struct mu_leases *leases,
          const struct mu_state_node *node, struct mu_arena *arena, struct mu_diagnostics *list)
 {
-    const struct mu_audit_fault fault = fault_of(sight, node, arena);
+    const struct mu_audit_fault fault = fault_of(context, node, arena);
     const struct fencing fencing = fencing_of(leases, node, fault.fencing, arena);
     /* Devices start with the cluster; a lack of any has its own problem. */
-    bool are_devices_due = sight->is_idle && sight->is_quorate && sight->plan &&
-                           !sight->plan->lacks_fence_device;
+    bool are_devices_due = context->is_idle && context->is_quorate && context->plan &&
+                           !context->plan->lacks_fence_device;
     struct mu_diagnostic lease = {0};
 
-    if (fencing.covered != MU_CONFIG_NONE && sight->is_quorate) {
+    if (fencing.covered != MU_CONFIG_NONE && context->is_quorate) {
         lease = mu_self_fencing_check_node(leases, fencing.covered, !fencing.fault, arena);
     } else if (node->is_remote && node->executor_id != 0) {
         lease = mu_self_fencing_check_remote(node, arena);
@@ -382,11 +382,11 @@ drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_ar
 }
 
 struct mu_diagnostics
-mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
+mu_hazard_list(const struct mu_status_context *context, struct mu_arena *arena)
 {
-    const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
+    const struct mu_votes *votes = votes_read(context->readings.votes, arena);
     const char *unvoted = votes ? unvoted_names(votes, arena) : NULL;
-    const struct mu_leases *leases = mu_hazard_make_leases(sight, arena);
+    const struct mu_leases *leases = mu_hazard_make_leases(context, arena);
     const struct mu_leases_absences missing =
         leases ? mu_leases_list_absences(leases, arena) : (struct mu_leases_absences){0};
     struct mu_diagnostics list = {.arena = arena};
@@ -411,38 +411,38 @@ mu_hazard_list(const struct mu_sight *sight, struct mu_arena *arena)
             .code = MU_CODE_SELF_FENCING, .severity = MU_SEVERITY_WARNING, .object = one->title,
             .node = one->node, .message = one->text, .remedies.advice = one->remedy};
     }
-    for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
-        const json_t *findings = json_object_get(sight->readings.drill, "findings");
+    for (uint32_t i = 0; context->state && i < context->state->nodes_count; i++) {
+        const json_t *findings = json_object_get(context->readings.drill, "findings");
 
-        node_add(sight, leases, &sight->state->nodes[i], arena, &list);
-        drill_add(findings, sight->state->nodes[i].name, true, arena, &list);
-        drill_add(findings, sight->state->nodes[i].name, false, arena, &list);
+        node_add(context, leases, &context->state->nodes[i], arena, &list);
+        drill_add(findings, context->state->nodes[i].name, true, arena, &list);
+        drill_add(findings, context->state->nodes[i].name, false, arena, &list);
     }
     return list;
 }
 
 json_t *
-mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
+mu_hazard_build(const struct mu_status_context *context, struct mu_arena *arena)
 {
-    const struct mu_votes *votes = votes_read(sight->readings.votes, arena);
-    const struct mu_leases *leases = mu_hazard_make_leases(sight, arena);
+    const struct mu_votes *votes = votes_read(context->readings.votes, arena);
+    const struct mu_leases *leases = mu_hazard_make_leases(context, arena);
     json_t *device = NULL;
     json_t *faults = json_array();
-    bool is_checked = sight->state != NULL;
+    bool is_checked = context->state != NULL;
 
     if (votes && votes->device.algorithm != MU_VOTES_NO_DEVICE) {
         device =
-            json_deep_copy(json_object_get(sight->readings.votes, "device"));
+            json_deep_copy(json_object_get(context->readings.votes, "device"));
         (void)json_object_set_new(device, "voting",
                                   json_boolean(!unvoted_names(votes, arena)));
     }
-    for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
+    for (uint32_t i = 0; context->state && i < context->state->nodes_count; i++) {
         struct mu_audit_fault fault =
-            fault_of(sight, &sight->state->nodes[i], arena);
-        struct fencing fencing = fencing_of(leases, &sight->state->nodes[i], fault.fencing, arena);
-        const json_t *check = json_array_get(sight->readings.fencing, i);
+            fault_of(context, &context->state->nodes[i], arena);
+        struct fencing fencing = fencing_of(leases, &context->state->nodes[i], fault.fencing, arena);
+        const json_t *check = json_array_get(context->readings.fencing, i);
 
-        is_checked &= !needs_fence_check(&sight->state->nodes[i]) ||
+        is_checked &= !needs_fence_check(&context->state->nodes[i]) ||
                       (mu_field_is(check, "node", fault.node) &&
                        mu_field_is_true(check, "can_be_fenced"));
         if (fencing.fault || fencing.device || fault.disk) {
@@ -455,9 +455,9 @@ mu_hazard_build(const struct mu_sight *sight, struct mu_arena *arena)
         }
     }
     return json_pack("{s:o?, s:o?, s:o, s:b, s:o*}", "votes",
-                     json_deep_copy(sight->readings.votes), "quorum_device",
+                     json_deep_copy(context->readings.votes), "quorum_device",
                      device, "faults", faults, "fencing_checked", is_checked, "drill",
-                     json_deep_copy(sight->readings.drill));
+                     json_deep_copy(context->readings.drill));
 }
 
 struct mu_audit_facts

@@ -18,7 +18,7 @@ is_fencing_stuck(const struct mu_state *state)
  * resource that the current plan does not, as after a probe or a promotion;
  * that is not assumed for a resource that has failed. */
 static bool
-is_down(const struct mu_sight *sight, struct mu_history_index *histories,
+is_down(const struct mu_status_context *context, struct mu_history_index *histories,
         struct mu_tree_item *const *copies, uint32_t count, enum mu_role wanted)
 {
     bool is_placed = false;
@@ -31,31 +31,31 @@ is_down(const struct mu_sight *sight, struct mu_history_index *histories,
             (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED)) {
             return false;
         }
-        is_paused |= one->is_unknown && sight->snapshot->status->is_remote_fencing_paused;
+        is_paused |= one->is_unknown && context->snapshot->status->is_remote_fencing_paused;
         is_placed =
             is_placed || (one->after && one->after->role > MU_ROLE_STOPPED &&
                           !one->is_blocked);
     }
-    return sight->is_idle || is_paused || is_fencing_stuck(sight->state) ||
+    return context->is_idle || is_paused || is_fencing_stuck(context->state) ||
            (!is_placed && mu_history_index_find(histories, copies[0]->resource).has_failed);
 }
 
 /* The service of a bundle without a primitive is its containers. */
 static bool
-is_bundle_down(const struct mu_sight *sight, struct mu_history_index *histories,
+is_bundle_down(const struct mu_status_context *context, struct mu_history_index *histories,
                const struct mu_tree_item *bundle, const enum mu_role *roles)
 {
     bool has_wanted = false;
 
     if (bundle->kind != MU_RESOURCE_BUNDLE ||
-        mu_config_bundle_primitive(sight->snapshot->config, bundle->index) != MU_CONFIG_NONE) {
+        mu_config_bundle_primitive(context->snapshot->config, bundle->index) != MU_CONFIG_NONE) {
         return false;
     }
     for (size_t i = 0; i < bundle->children.count; i++) {
         struct mu_tree_item *const *part = &bundle->children.items[i];
 
         if ((*part)->part == MU_TREE_PART_CONTAINER && roles[(*part)->index] > MU_ROLE_STOPPED) {
-            if (!is_down(sight, histories, part, 1, MU_ROLE_STARTED)) {
+            if (!is_down(context, histories, part, 1, MU_ROLE_STARTED)) {
                 return false;
             }
             has_wanted = true;
@@ -65,17 +65,17 @@ is_bundle_down(const struct mu_sight *sight, struct mu_history_index *histories,
 }
 
 json_t *
-mu_health_list_down(const struct mu_sight *sight, const struct mu_tree *tree,
+mu_health_list_down(const struct mu_status_context *context, const struct mu_tree *tree,
                     struct mu_arena *arena)
 {
-    struct mu_history_index histories = {.state = sight->state, .arena = arena};
+    struct mu_history_index histories = {.state = context->state, .arena = arena};
     json_t *down = json_array();
     const enum mu_role *roles;
 
-    if (!sight->snapshot) {
+    if (!context->snapshot) {
         return down;
     }
-    roles = mu_wanted_roles(arena, sight->snapshot, sight->plan);
+    roles = mu_wanted_roles(arena, context->snapshot, context->plan);
     for (uint32_t i = 0, end; i < tree->instances_count; i = end) {
         const struct mu_tree_item *first = tree->instances[i];
         uint32_t index = first->index;
@@ -84,7 +84,7 @@ mu_health_list_down(const struct mu_sight *sight, const struct mu_tree *tree,
         /* The plan does not manage what waits for a paused fencing. */
         if (index != MU_CONFIG_NONE && wanted == MU_ROLE_STOPPED && first->is_unknown &&
             first->is_managed && !first->is_disabled &&
-            sight->snapshot->status->nodes[first->nodes[0]].is_remote) {
+            context->snapshot->status->nodes[first->nodes[0]].is_remote) {
             wanted = MU_ROLE_STARTED;
         }
         end = i + 1;
@@ -93,15 +93,15 @@ mu_health_list_down(const struct mu_sight *sight, const struct mu_tree *tree,
             end++;
         }
         if (wanted > MU_ROLE_STOPPED && !first->is_connection &&
-            !sight->snapshot->config->resources[index].is_implied &&
-            is_down(sight, &histories, &tree->instances[i], end - i, wanted)) {
+            !context->snapshot->config->resources[index].is_implied &&
+            is_down(context, &histories, &tree->instances[i], end - i, wanted)) {
             (void)json_array_append_new(
                 down,
-                json_string(sight->snapshot->config->resources[index].id));
+                json_string(context->snapshot->config->resources[index].id));
         }
     }
     for (size_t i = 0; i < tree->items.count; i++) {
-        if (is_bundle_down(sight, &histories, tree->items.items[i], roles)) {
+        if (is_bundle_down(context, &histories, tree->items.items[i], roles)) {
             (void)json_array_append_new(down, json_string(tree->items.items[i]->id));
         }
     }

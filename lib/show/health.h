@@ -7,11 +7,11 @@
  * A service is up if an instance that has not failed has the wanted role (see
  * whatif/wanted.h) on a node that is not unclean. A connection is no service. */
 
-#include "show/sight.h"
+#include "show/status_context.h"
 #include "show/tree.h"
 
 /* Returns the ids of these primitives as a new array. */
-json_t *mu_health_list_down(const struct mu_sight *sight,
+json_t *mu_health_list_down(const struct mu_status_context *context,
                             const struct mu_tree *tree, struct mu_arena *arena);
 
 #endif /* MU_SHOW_HEALTH_H */

@@ -2,7 +2,7 @@
 #include "show/history_index.h"
 
 static void
-fill(struct mu_history_index *index)
+index_fill(struct mu_history_index *index)
 {
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
@@ -35,7 +35,7 @@ mu_history_index_find(struct mu_history_index *index, const char *resource)
     uint32_t at;
 
     if (!index->ids.arena) {
-        fill(index);
+        index_fill(index);
     }
     at = mu_index_find(&index->ids, resource);
     return at < index->summaries.count ? index->summaries.items[at]

@@ -5,10 +5,10 @@
 
 #include "base/text.h"
 #include "base/vec.h"
-#include "replica/job_trouble.h"
+#include "replica/job_health.h"
 
 struct report {
-    const struct mu_sight *sight;
+    const struct mu_status_context *context;
     struct mu_arena *arena;
     struct mu_diagnostics problems;
 };
@@ -23,12 +23,12 @@ add(struct report *report, const struct mu_diagnostic *problem)
 static void
 add_jobs(struct report *report)
 {
-    const struct mu_jobs *jobs = &report->sight->state->jobs;
+    const struct mu_jobs *jobs = &report->context->state->jobs;
 
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         const struct mu_job *job = &jobs->jobs[i];
 
-        if (job->counts.lost == 0 || !mu_job_trouble_is_recent(job, report->sight->wall_ms)) {
+        if (job->counts.lost == 0 || !mu_job_health_is_recent(job, report->context->wall_ms)) {
             continue;
         }
         add(report,
@@ -91,8 +91,8 @@ add_schedule(struct report *report, const struct mu_schedule_health *one)
 static void
 add_schedules(struct report *report)
 {
-    struct mu_schedule_healths schedules = mu_job_trouble_list_schedules(
-        report->sight->state, report->sight->wall_ms, report->arena);
+    struct mu_schedule_healths schedules = mu_job_health_list_schedules(
+        report->context->state, report->context->wall_ms, report->arena);
 
     for (uint32_t i = 0; i < schedules.count; i++) {
         add_schedule(report, &schedules.items[i]);
@@ -100,9 +100,9 @@ add_schedules(struct report *report)
 }
 
 struct mu_diagnostics
-mu_job_problems_list(const struct mu_sight *sight, struct mu_arena *arena)
+mu_job_problems_list(const struct mu_status_context *context, struct mu_arena *arena)
 {
-    struct report report = {.sight = sight, .arena = arena, .problems.arena = arena};
+    struct report report = {.context = context, .arena = arena, .problems.arena = arena};
 
     add_jobs(&report);
     add_schedules(&report);

@@ -5,9 +5,9 @@
 /* Lists the lost jobs and the overdue or failed schedules, as problems of the status. */
 
 #include "base/diagnostic.h"
-#include "show/sight.h"
+#include "show/status_context.h"
 
-/* 'sight' has a state. The result is on 'arena'. */
-struct mu_diagnostics mu_job_problems_list(const struct mu_sight *sight, struct mu_arena *arena);
+/* 'context' has a state. The result is on 'arena'. */
+struct mu_diagnostics mu_job_problems_list(const struct mu_status_context *context, struct mu_arena *arena);
 
 #endif /* MU_SHOW_JOB_PROBLEMS_H */

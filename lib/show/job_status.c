@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/job_status.h"
 
-#include "replica/job_trouble.h"
+#include "replica/job_health.h"
 #include "show/show.h"
 
 json_t *
-mu_job_status_count(const struct mu_sight *sight)
+mu_job_status_count(const struct mu_status_context *context)
 {
-    const struct mu_jobs *jobs = sight->state ? &sight->state->jobs : NULL;
+    const struct mu_jobs *jobs = context->state ? &context->state->jobs : NULL;
     json_int_t running = 0;
     json_int_t waiting = 0;
     json_int_t failed = 0;
@@ -15,7 +15,7 @@ mu_job_status_count(const struct mu_sight *sight)
 
     for (uint32_t i = 0; jobs && i < jobs->jobs_count; i++) {
         const struct mu_job *job = &jobs->jobs[i];
-        bool is_recent = mu_job_trouble_is_recent(job, sight->wall_ms);
+        bool is_recent = mu_job_health_is_recent(job, context->wall_ms);
 
         running += job->running;
         waiting += job->ended_ms == 0 ? mu_job_waiting(job) : 0;
@@ -29,13 +29,13 @@ mu_job_status_count(const struct mu_sight *sight)
 }
 
 json_t *
-mu_job_status_list_schedules(const struct mu_sight *sight, struct mu_arena *arena)
+mu_job_status_list_schedules(const struct mu_status_context *context, struct mu_arena *arena)
 {
     struct mu_schedule_healths schedules = {0};
     json_t *rows = json_array();
 
-    if (sight->state) {
-        schedules = mu_job_trouble_list_schedules(sight->state, sight->wall_ms, arena);
+    if (context->state) {
+        schedules = mu_job_health_list_schedules(context->state, context->wall_ms, arena);
     }
     for (uint32_t i = 0; i < schedules.count; i++) {
         const struct mu_schedule_health *one = &schedules.items[i];

@@ -4,12 +4,12 @@
 
 /* Job status: builds the fields "jobs" and "schedules" of the status; see muster-api(7). */
 
-#include "show/sight.h"
+#include "show/status_context.h"
 
 /* Returns the numbers of tasks and of recent failures; JSON's null if all are zero. */
-json_t *mu_job_status_count(const struct mu_sight *sight);
+json_t *mu_job_status_count(const struct mu_status_context *context);
 
 /* Returns an array with the next run, the last result and the lateness of each schedule. */
-json_t *mu_job_status_list_schedules(const struct mu_sight *sight, struct mu_arena *arena);
+json_t *mu_job_status_list_schedules(const struct mu_status_context *context, struct mu_arena *arena);
 
 #endif /* MU_SHOW_JOB_STATUS_H */

@@ -8,8 +8,8 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "load/load.h"
-#include "replica/job_scene.h"
-#include "replica/job_trouble.h"
+#include "replica/job_context.h"
+#include "replica/job_health.h"
 #include "show/job_row.h"
 #include "show/show.h"
 
@@ -21,7 +21,7 @@ struct view {
     const struct mu_state *state;
     const struct mu_show_jobs_call *call;
     struct mu_arena *scratch;
-    struct mu_job_scene scene;
+    struct mu_job_context context;
     const char *why_unstored; /* Why the job table cannot change, or null. */
 };
 
@@ -32,7 +32,7 @@ number_json(int64_t number, bool is_known)
 }
 
 static bool
-is_own(const struct mu_show_jobs_call *call, const struct mu_job_results *results)
+is_owned_by_caller(const struct mu_show_jobs_call *call, const struct mu_job_results *results)
 {
     return !call->user || results->owner == mu_job_results_owner(call->user);
 }
@@ -75,7 +75,7 @@ runs_add(const struct view *view, const struct mu_job *job, json_t *row, uint32_
 static void
 reason_put(const struct view *view, const struct mu_job *job, json_t *row)
 {
-    const char *why = job->ended_ms ? NULL : mu_job_why(&view->scene, job, view->scratch);
+    const char *why = job->ended_ms ? NULL : mu_job_why(&view->context, job, view->scratch);
 
     if (job->running > 0 && view->why_unstored) {
         why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
@@ -156,7 +156,7 @@ archive_list(const struct view *view, json_t *rows)
         json_t *row;
 
         if (!results || (job && mu_job_outcome(job) != MU_JOB_OUTCOME_FAILED) ||
-            (call->is_own_only && !is_own(call, results))) {
+            (call->is_own_only && !is_owned_by_caller(call, results))) {
             continue;
         }
         row = job ? mu_show_job_row(job, false, view->scratch) : mu_show_job_load(results);
@@ -176,7 +176,7 @@ archive_list(const struct view *view, json_t *rows)
 /* ---- One job -------------------------------------------------------------------------- */
 
 static void
-ends_put(const struct view *view, const struct mu_job_results *results, json_t *row)
+finished_runs_put(const struct view *view, const struct mu_job_results *results, json_t *row)
 {
     size_t count = results->ends.count;
     const struct mu_job_end **by_age =
@@ -260,7 +260,7 @@ task_json(const struct mu_job *job, const json_t *row, uint32_t index)
 }
 
 static void
-one_add(const struct view *view, json_t *rows)
+job_add(const struct view *view, json_t *rows)
 {
     const struct mu_show_jobs_call *call = view->call;
     const struct mu_job_results_query *query = call->query;
@@ -283,7 +283,7 @@ one_add(const struct view *view, json_t *rows)
                 !json_array_size(json_object_get(row, "runs")))) {
         reason_put(view, job, row);
     }
-    if (!is_own(call, results)) {
+    if (!is_owned_by_caller(call, results)) {
         mu_show_job_redact(row);
     }
     mu_field_set(row, "usage", usage_json(view, job));
@@ -292,7 +292,7 @@ one_add(const struct view *view, json_t *rows)
     } else if (query->first == 0 && query->last == UINT32_MAX) {
         status_put(view, results, row);
     }
-    ends_put(view, results, row);
+    finished_runs_put(view, results, row);
     (void)json_array_append_new(rows, row);
 }
 
@@ -304,8 +304,8 @@ queues_json(const struct view *view)
     const struct mu_jobs *jobs = &view->state->jobs;
     json_t *queues = json_array();
 
-    for (uint32_t i = 0; i < view->scene.queues_count; i++) {
-        const struct mu_job_queue *queue = &view->scene.queues[i];
+    for (uint32_t i = 0; i < view->context.queues_count; i++) {
+        const struct mu_job_queue *queue = &view->context.queues[i];
         json_int_t waiting = 0;
         json_int_t running = 0;
 
@@ -366,7 +366,7 @@ series_put(const struct view *view, json_t *answer)
                            : json_null());
         mu_field_set(answer, "superseded",
                      json_boolean(!view->call->is_own_only &&
-                                  mu_job_trouble_is_superseded(view->state, name)));
+                                  mu_job_health_is_superseded(view->state, name)));
     }
 }
 
@@ -377,8 +377,8 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     const struct view view = {.state = state,
                               .call = call,
                               .scratch = scratch,
-                              .why_unstored = mu_job_scene_why_unstored(state, scratch),
-                              .scene = mu_job_scene_make(state, call->loads, wall_ms, scratch)};
+                              .why_unstored = mu_job_context_why_unstored(state, scratch),
+                              .context = mu_job_context_make(state, call->loads, wall_ms, scratch)};
     json_t *rows = json_array();
     json_t *answer = json_pack("{s:O, s:o}", "jobs", rows, "queues", queues_json(&view));
 
@@ -387,7 +387,7 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     } else if (call->query->is_page) {
         archive_list(&view, rows);
     } else {
-        one_add(&view, rows);
+        job_add(&view, rows);
     }
     if (!call->query || call->schedule) {
         series_put(&view, answer);

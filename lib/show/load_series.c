@@ -48,7 +48,7 @@ mu_load_series_done(struct mu_load_series *series)
 
 /* Returns the place for a new row. */
 static uint32_t
-place_take(struct mu_load_series *series)
+row_allocate(struct mu_load_series *series)
 {
     uint32_t oldest = 0;
 
@@ -82,7 +82,7 @@ row_get(struct mu_load_series *series, const char *node, int64_t minute, uint32_
         row->newest_minute = minute;
         memset(row->percents, UNKNOWN, sizeof(row->percents));
         memcpy(row->node, node, strlen(node) + 1);
-        series->rows[place_take(series)] = row;
+        series->rows[row_allocate(series)] = row;
     }
     return row;
 }

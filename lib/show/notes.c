@@ -20,7 +20,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "replica/fence_lease.h"
-#include "replica/job_trouble.h"
+#include "replica/job_health.h"
 #include "replica/remotes.h"
 #include "show/event_search.h"
 #include "show/notes.h"
@@ -115,7 +115,7 @@ struct mu_notes {
 
 struct pass { /* One comparison. */
     struct mu_notes *history;
-    const struct mu_sight *sight;
+    const struct mu_status_context *sight;
     const struct mu_state *state;
     json_t *notes; /* New ones. */
     struct mu_arena *arena;
@@ -833,7 +833,7 @@ note_job(struct pass *pass, const struct mu_job *job)
         return;
     }
     mu_arena_init(&arena, 1 << 20);
-    failure = mu_job_trouble_describe(pass->state, job, &arena);
+    failure = mu_job_health_describe(pass->state, job, &arena);
     note(pass, &(struct about){.kind = "job", .node = failure.node, .resource = failure.resource},
          &link, failure.text);
     mu_arena_done(&arena);
@@ -904,7 +904,7 @@ compare_jobs(struct pass *pass)
         const struct mu_job_end *end = &jobs->ends[i - 1];
         const struct mu_job *job = mu_job_table_find(jobs, end->job);
 
-        if (job && job->ended_ms == end->ended_ms && mu_job_trouble_has_failed(job)) {
+        if (job && job->ended_ms == end->ended_ms && mu_job_health_has_failed(job)) {
             note_job(pass, job);
         }
     }
@@ -1176,7 +1176,7 @@ static void
 remember(const struct pass *pass)
 {
     struct mu_notes *history = pass->history;
-    const struct mu_sight *sight = pass->sight;
+    const struct mu_status_context *sight = pass->sight;
     const struct mu_state *state = sight->state;
 
     history->has_seen = true;
@@ -1206,7 +1206,7 @@ shorten(struct mu_notes *history)
 
 json_t *
 mu_notes_update(struct mu_notes *history,
-                const struct mu_sight *sight)
+                const struct mu_status_context *sight)
 {
     struct pass pass = {.history = history,
                         .arena = &history->scratch,

@@ -10,10 +10,10 @@
 #include <jansson.h>
 #include <stddef.h>
 
-#include "show/sight.h"
+#include "show/status_context.h"
 
 /* The text of a note of this kind can end with the separator and a revision's message,
- * which acl_view_cut.c hides from restricted users. Stored notes and those of older nodes
+ * which acl_view_filter.c hides from restricted users. Stored notes and those of older nodes
  * use both strings, so neither may change. */
 #define MU_NOTES_KIND_CONFIGURATION "configuration"
 #define MU_NOTES_MESSAGE_SEPARATOR ": "
@@ -33,7 +33,7 @@ void mu_notes_free(struct mu_notes *history);
 /* Compares the state with what was seen last and notes what has happened.
  * Returns a new array of the notes. */
 json_t *mu_notes_update(struct mu_notes *history,
-                        const struct mu_sight *sight);
+                        const struct mu_status_context *sight);
 
 /* Call this after every change of the state. An operation can finish before the next update, and
  * its result lacks the number from which all nodes make the id of its "initiated" event. */

@@ -41,7 +41,7 @@ clear_of(const struct mu_override *one, const char *resource,
 }
 
 static json_t *
-override_json(const struct mu_sight *sight, const struct mu_override *one,
+override_json(const struct mu_status_context *sight, const struct mu_override *one,
               struct mu_arena *scratch)
 {
     const struct mu_config *config = sight->snapshot->config;
@@ -82,7 +82,7 @@ origin_add(json_t *override, const struct mu_origin *origin)
 /* Standby that lasts until the node's daemon starts again is no part of the
  * configuration. */
 static void
-transient_add(const struct mu_sight *sight, json_t *overrides,
+transient_add(const struct mu_status_context *sight, json_t *overrides,
               struct mu_arena *scratch)
 {
     const struct mu_status *status = sight->snapshot->status;
@@ -111,7 +111,7 @@ transient_add(const struct mu_sight *sight, json_t *overrides,
 }
 
 json_t *
-mu_show_overrides(const struct mu_sight *sight,
+mu_show_overrides(const struct mu_status_context *sight,
                   struct mu_arena *scratch)
 {
     json_t *overrides = json_array();

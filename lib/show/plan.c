@@ -8,7 +8,7 @@
 #include "show/show.h"
 
 static json_t *
-flights_build(const struct mu_sight *sight)
+flights_build(const struct mu_status_context *sight)
 {
     json_t *flights = json_array();
 
@@ -82,7 +82,7 @@ mu_show_actions(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
 }
 
 json_t *
-mu_show_plan(const struct mu_sight *sight, struct mu_arena *scratch)
+mu_show_plan(const struct mu_status_context *sight, struct mu_arena *scratch)
 {
     json_t *warnings = json_array();
 

@@ -35,7 +35,7 @@ enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4, CHANGE_SLOW_MS = 5000 };
 enum { SPLIT_SHOWN_MS = 24 * 3600 * 1000, RESET_SHOWN_MS = SPLIT_SHOWN_MS };
 
 struct report {
-    const struct mu_sight *sight;
+    const struct mu_status_context *sight;
     const struct mu_tree *tree;
     struct mu_arena *arena;
     struct mu_history_index histories;
@@ -78,7 +78,7 @@ add_all(struct report *report, struct mu_diagnostics list)
 static const char *
 daemonless_names(const struct report *report)
 {
-    const struct mu_sight *sight = report->sight;
+    const struct mu_status_context *sight = report->sight;
     const char *awaited = mu_text_make(report->arena, ", %s,", sight->awaited);
     struct mu_text_buffer names;
 
@@ -98,7 +98,7 @@ daemonless_names(const struct report *report)
 static void
 add_waiting(struct report *report)
 {
-    const struct mu_sight *sight = report->sight;
+    const struct mu_status_context *sight = report->sight;
     const char *daemonless = daemonless_names(report);
     const char *nodes = *sight->awaited ? sight->awaited
                                         : "quorum or a writable state "
@@ -145,7 +145,7 @@ add_unsupported(struct report *report)
 static void
 add_splits(struct report *report)
 {
-    const struct mu_sight *sight = report->sight;
+    const struct mu_status_context *sight = report->sight;
 
     for (uint32_t i = 0; sight->splits && i < sight->splits->count; i++) {
         const struct mu_core_split *split = &sight->splits->items[i];
@@ -242,7 +242,7 @@ add_pause(struct report *report)
 static void
 add_cluster(struct report *report)
 {
-    const struct mu_sight *sight = report->sight;
+    const struct mu_status_context *sight = report->sight;
 
     if (sight->trouble) {
         add(report, &(struct mu_diagnostic){.object = "daemon",
@@ -284,7 +284,7 @@ add_cluster(struct report *report)
                           "determines which resources run; if the missing nodes "
                           "are powered off, run: muster cluster force-start"});
     }
-    if (sight->is_deaf) {
+    if (sight->is_lease_expired) {
         add(report,
             &(struct mu_diagnostic){
                 .object = "corosync",
@@ -1083,7 +1083,7 @@ is_filled_soon(const struct report *report, const struct mu_tree_item *clone)
 static const char *
 vacancy_reasons(const struct report *report, const struct mu_tree_item *clone)
 {
-    const struct mu_sight *sight = report->sight;
+    const struct mu_status_context *sight = report->sight;
     const struct mu_why why = {report->arena, sight->snapshot, sight->plan};
     struct mu_text_buffer text;
 
@@ -1243,7 +1243,7 @@ add_update(struct report *report)
 static void
 problems_collect(struct report *report)
 {
-    const struct mu_sight *sight = report->sight;
+    const struct mu_status_context *sight = report->sight;
 
     add_pause(report);
     add_cluster(report);
@@ -1278,7 +1278,7 @@ problems_collect(struct report *report)
 }
 
 json_t *
-mu_show_problems(const struct mu_sight *sight,
+mu_show_problems(const struct mu_status_context *sight,
                  const struct mu_tree *tree,
                  bool *ret_is_degraded, struct mu_arena *arena)
 {
@@ -1302,7 +1302,7 @@ mu_show_problems(const struct mu_sight *sight,
 
 /* A failure that is forgotten after a time is tried again then. */
 static bool
-has_way_back(const struct mu_sight *sight, const struct mu_tree_item *instance)
+has_way_back(const struct mu_status_context *sight, const struct mu_tree_item *instance)
 {
     const char *expiry =
         mu_lookup_meta(sight->state->config, instance->index, sight->wall_ms, "failure-timeout");
@@ -1313,9 +1313,9 @@ has_way_back(const struct mu_sight *sight, const struct mu_tree_item *instance)
 
 /* Without quorum the others may well have promoted somebody. */
 static void
-stand_vacant(const struct report *report, struct mu_alert_stand *stand)
+stand_vacant(const struct report *report, struct mu_alert_health *stand)
 {
-    const struct mu_sight *sight = report->sight;
+    const struct mu_status_context *sight = report->sight;
     MU_VEC(struct mu_alert_down) vacant = {0};
 
     if (!sight->is_quorate &&
@@ -1331,7 +1331,7 @@ stand_vacant(const struct report *report, struct mu_alert_stand *stand)
         }
     }
     stand->vacant = vacant.items;
-    stand->vacant_count = (uint32_t)vacant.count;
+    stand->no_primary_count = (uint32_t)vacant.count;
 }
 
 /* Whether 'clone' has no promoted instance, and gets none because it is unmanaged. */
@@ -1358,7 +1358,7 @@ is_left_unpromoted(const struct report *report, const struct mu_tree_item *clone
 }
 
 static void
-stand_unresolved(const struct report *report, struct mu_alert_stand *stand)
+stand_unresolved(const struct report *report, struct mu_alert_health *stand)
 {
     const struct mu_tree *tree = report->tree;
     MU_VEC(const char *) ids = {0};
@@ -1384,7 +1384,7 @@ stand_unresolved(const struct report *report, struct mu_alert_stand *stand)
 /* A fence device that is down interrupts no service, so it is a hazard. */
 static void
 stand_hazards(const struct report *report, const struct mu_alert_down *devices,
-              size_t devices_count, struct mu_alert_stand *stand)
+              size_t devices_count, struct mu_alert_health *stand)
 {
     struct mu_diagnostics list = mu_hazard_list(report->sight, report->arena);
     struct mu_diagnostic *hazards =
@@ -1428,7 +1428,7 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
 }
 
 static void
-stand_resets(const struct report *report, struct mu_alert_stand *stand)
+stand_resets(const struct report *report, struct mu_alert_health *stand)
 {
     const struct mu_state *state = report->sight->state;
     MU_VEC(struct mu_alert_reset) resets = {0};
@@ -1445,11 +1445,11 @@ stand_resets(const struct report *report, struct mu_alert_stand *stand)
     stand->resets_count = (uint32_t)resets.count;
 }
 
-struct mu_alert_stand
-mu_show_stand(const struct mu_sight *sight, struct mu_arena *arena)
+struct mu_alert_health
+mu_show_stand(const struct mu_status_context *sight, struct mu_arena *arena)
 {
     const struct mu_resilience_answer *outlook = sight->outlook;
-    struct mu_alert_stand stand = {0};
+    struct mu_alert_health stand = {0};
     struct mu_tree tree;
     struct report report = {.sight = sight, .tree = &tree, .arena = arena};
     MU_VEC(struct mu_alert_down) down = {0}, retried = {0}, devices = {0}, *list;

@@ -39,7 +39,7 @@ static const struct {
 };
 
 static void
-worsen(struct result *result, enum state state, const char *text)
+state_escalate(struct result *result, enum state state, const char *text)
 {
     if (state > result->state) {
         *result = (struct result){state, text};
@@ -72,7 +72,7 @@ problem_count(const json_t *problem, struct result *results, struct mu_arena *ar
             !mu_text_equal_or_null(severity, "notice")) {
             bool has_failed = mu_text_equal_or_null(severity, "error") || code == MU_CODE_SPLIT_BRAIN;
 
-            worsen(&results[code_areas[code]], has_failed ? STATE_FAILED : STATE_WARNING,
+            state_escalate(&results[code_areas[code]], has_failed ? STATE_FAILED : STATE_WARNING,
                    mu_text_make(arena, "%s: %s", node ? node : mu_field_text(problem, "what"),
                                 mu_field_text(problem, "text")));
         }
@@ -85,13 +85,13 @@ fencing_assess(const json_t *cluster, struct result *result, struct mu_arena *ar
     const json_t *faults = json_object_get(cluster, "faults");
 
     if (!mu_field_is_true(cluster, "fencing_checked")) {
-        worsen(result, STATE_UNKNOWN, "not every node has passed a fence check");
+        state_escalate(result, STATE_UNKNOWN, "not every node has passed a fence check");
     }
     for (size_t i = 0; i < json_array_size(faults); i++) {
         const json_t *one = json_array_get(faults, i);
 
         if (mu_field_text(one, "fencing")) {
-            worsen(result, STATE_FAILED,
+            state_escalate(result, STATE_FAILED,
                    mu_text_make(arena, "%s cannot be fenced: %s", mu_field_text(one, "node"),
                                 mu_field_text(one, "fencing")));
         }
@@ -151,14 +151,14 @@ cluster_assess(const struct mu_readiness_input *input, struct result *results,
     results[DRILLS] = drills_assess(json_object_get(cluster, "drill"), arena);
     fencing_assess(cluster, &results[FENCING], arena);
     if (mu_field_is_true(cluster, "forced")) {
-        worsen(&results[QUORUM], STATE_FAILED,
+        state_escalate(&results[QUORUM], STATE_FAILED,
                "forced start: if the other nodes boot and cannot reach this one, resources can run twice");
     }
     if (input->silent_count > 0) {
-        worsen(&results[NODES], STATE_UNKNOWN, "not every node was checked");
+        state_escalate(&results[NODES], STATE_UNKNOWN, "not every node was checked");
     }
     if (is_positive(json_object_get(cluster, "self_fencing"), "unknown")) {
-        worsen(&results[SELF_FENCING], STATE_UNKNOWN, "not every node has reported its lease");
+        state_escalate(&results[SELF_FENCING], STATE_UNKNOWN, "not every node has reported its lease");
     }
     for (size_t i = 0; i < json_array_size(problems); i++) {
         problem_count(json_array_get(problems, i), results, arena);
@@ -203,7 +203,7 @@ mu_readiness_build(const struct mu_readiness_input *input, struct mu_arena *aren
     for (size_t i = 0; i < input->findings->count; i++) {
         const struct mu_diagnostic *one = &input->findings->items[i];
 
-        worsen(&results[code_areas[one->code]],
+        state_escalate(&results[code_areas[one->code]],
                one->severity == MU_SEVERITY_ERROR ? STATE_FAILED : STATE_WARNING, NULL);
     }
     for (enum area area = CONFIGURATION; area < AREAS_COUNT; area++) {

@@ -41,15 +41,15 @@ container_of(const struct mu_state *state, const struct mu_state_node *node)
 }
 
 static bool
-is_disabled(const struct mu_sight *sight, const struct mu_config_node *entry)
+is_disabled(const struct mu_status_context *context, const struct mu_config_node *entry)
 {
-    return mu_lookup_is_disabled(sight->state->config, entry->connection, sight->wall_ms);
+    return mu_lookup_is_disabled(context->state->config, entry->connection, context->wall_ms);
 }
 
 const char *
-mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *node)
+mu_show_remote_reason(const struct mu_status_context *context, const struct mu_state_node *node)
 {
-    const struct mu_config_node *entry = mu_remotes_find_config(sight->state, node);
+    const struct mu_config_node *entry = mu_remotes_find_config(context->state, node);
 
     switch (node->state) {
     case MU_NODE_STATE_ACTIVE:
@@ -67,7 +67,7 @@ mu_show_remote_reason(const struct mu_sight *sight, const struct mu_state_node *
         break;
     }
     return !entry                       ? "it has no connection resource"
-           : is_disabled(sight, entry)  ? "its connection is disabled"
+           : is_disabled(context, entry)  ? "its connection is disabled"
            : node->was_fenced           ? "fenced or confirmed off"
            : node->remote.has_shut_down ? "shut down cleanly"
            : failure_of(node)           ? "cannot connect"
@@ -81,10 +81,10 @@ text_build(const char *text, struct mu_arena *arena)
 }
 
 void
-mu_show_remote_add_fields(const struct mu_sight *sight, const struct mu_state_node *node,
+mu_show_remote_add_fields(const struct mu_status_context *context, const struct mu_state_node *node,
                           bool is_paused, json_t *entry, struct mu_arena *arena)
 {
-    const struct mu_state *state = sight->state;
+    const struct mu_state *state = context->state;
 
     (void)json_object_set_new(entry, "connection_host",
                               text_build(mu_show_node(state, node->executor_id), arena));
@@ -119,11 +119,11 @@ add_remedy(const struct mu_state_node *node, const char *next, struct mu_arena *
 }
 
 static const char *
-describe_unclean_next(const struct mu_sight *sight, const struct mu_state_node *node,
+describe_unclean_next(const struct mu_status_context *context, const struct mu_state_node *node,
                       bool is_paused, const char *fencing, struct mu_arena *arena)
 {
-    const struct mu_config *config = sight->state->config;
-    const char *container = container_of(sight->state, node);
+    const struct mu_config *config = context->state->config;
+    const char *container = container_of(context->state, node);
 
     if (container) {
         return mu_text_make(arena, "its resources are recovered when resource %s has been stopped",
@@ -163,20 +163,20 @@ mu_show_remote_list_fencing(const struct mu_state *state, struct mu_arena *arena
 
 /* The connection of a guest is tried only while its container runs. */
 static bool
-is_down_on_purpose(const struct mu_sight *sight, const struct mu_state_node *node)
+is_down_on_purpose(const struct mu_status_context *context, const struct mu_state_node *node)
 {
-    const struct mu_config_node *entry = mu_remotes_find_config(sight->state, node);
+    const struct mu_config_node *entry = mu_remotes_find_config(context->state, node);
 
-    return !entry || is_disabled(sight, entry) ||
+    return !entry || is_disabled(context, entry) ||
            (entry->container != MU_CONFIG_NONE && node->remote.attempts == 0);
 }
 
 const char *
-mu_show_remote_describe_takeover(const struct mu_sight *sight, uint32_t node_id,
+mu_show_remote_describe_takeover(const struct mu_status_context *context, uint32_t node_id,
                                  struct mu_arena *arena)
 {
-    const struct mu_state *state = sight->state;
-    const struct mu_core_takeover *takeover = &sight->takeover;
+    const struct mu_state *state = context->state;
+    const struct mu_core_takeover *takeover = &context->takeover;
     const struct mu_state_node *remote = mu_state_find_node(state, takeover->remote_id);
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
     char span[MU_TIME_SIZE];
@@ -186,33 +186,33 @@ mu_show_remote_describe_takeover(const struct mu_sight *sight, uint32_t node_id,
         mu_state_count_voters(state) != 2 || mu_state_find_member(state, node_id)) {
         return NULL;
     }
-    mu_time_span(sight->wall_ms > takeover->wall_ms ? sight->wall_ms - takeover->wall_ms : 0, span);
+    mu_time_span(context->wall_ms > takeover->wall_ms ? context->wall_ms - takeover->wall_ms : 0, span);
     return mu_text_make(arena, "%s was running %s ago, when it took over the connection of %s",
                         node->name, span, remote->name);
 }
 
 const char *
-mu_show_remote_confirmation(const struct mu_sight *sight, uint32_t node_id, struct mu_arena *arena)
+mu_show_remote_confirmation(const struct mu_status_context *context, uint32_t node_id, struct mu_arena *arena)
 {
-    bool is_running = mu_state_find_member(sight->state, node_id) ||
-                      mu_show_remote_describe_takeover(sight, node_id, arena);
+    bool is_running = mu_state_find_member(context->state, node_id) ||
+                      mu_show_remote_describe_takeover(context, node_id, arena);
 
     return mu_text_make(arena, "muster node clearstate %s   (%s)",
-                        mu_show_node(sight->state, node_id),
+                        mu_show_node(context->state, node_id),
                         is_running ? "the node is still running: power it off first"
                                    : "only if you have verified that it is powered off");
 }
 
 /* Returns a missing member that keeps this partition from giving up remote nodes, or null. */
 static const struct mu_state_node *
-find_rival(const struct mu_state *state)
+find_missing_voter(const struct mu_state *state)
 {
     const struct mu_state_node *voter = NULL;
 
     while ((voter = mu_remotes_next_voter(state, voter))) {
         if (!mu_state_find_member(state, voter->id) && voter->state != MU_NODE_STATE_DOWN &&
             !mu_state_is_left_alone(voter)) {
-            return mu_remotes_is_decisive(state) ? NULL : voter;
+            return mu_remotes_has_sole_quorum(state) ? NULL : voter;
         }
     }
     return NULL;
@@ -220,11 +220,11 @@ find_rival(const struct mu_state *state)
 
 /* Says what becomes of a node that the cluster is trying to connect and has not given up. */
 static void
-add_outlook(const struct mu_sight *sight, const struct mu_state_node *node,
+add_next_step(const struct mu_status_context *context, const struct mu_state_node *node,
             struct mu_diagnostic *problem, struct mu_arena *arena)
 {
-    const struct mu_state *state = sight->state;
-    const struct mu_state_node *rival = find_rival(state);
+    const struct mu_state *state = context->state;
+    const struct mu_state_node *rival = find_missing_voter(state);
     bool is_fenced = !state->config || state->config->options.fencing_enabled;
 
     if (!state->is_quorate) {
@@ -237,7 +237,7 @@ add_outlook(const struct mu_sight *sight, const struct mu_state_node *node,
                       : "its resources are not recovered until you confirm that %s is off, or "
                         "that member rejoins, because it might still be connected to the node",
             rival->name);
-        problem->remedies.command = mu_show_remote_confirmation(sight, rival->id, arena);
+        problem->remedies.command = mu_show_remote_confirmation(context, rival->id, arena);
         /* After one failed attempt, the daemon might only be restarting. */
         problem->severity = node->remote.attempts > 1 ? MU_SEVERITY_ERROR : MU_SEVERITY_WARNING;
     } else if (!is_fenced) {
@@ -247,7 +247,7 @@ add_outlook(const struct mu_sight *sight, const struct mu_state_node *node,
 }
 
 struct mu_diagnostic
-mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *node, bool is_paused,
+mu_show_remote_check(const struct mu_status_context *context, const struct mu_state_node *node, bool is_paused,
                      const char *fencing, struct mu_arena *arena)
 {
     struct mu_diagnostic problem = {
@@ -261,20 +261,20 @@ mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *n
         problem.severity = MU_SEVERITY_ERROR;
         problem.message = node->remote.is_condemned
                               ? "unclean: the node must be fenced"
-                          : !mu_remotes_find_config(sight->state, node)
+                          : !mu_remotes_find_config(context->state, node)
                               ? "unclean: the node has no connection resource, and might still be "
                                 "running resources"
                               : "unclean: the node is unreachable, and its resources might still be "
                                 "running";
-        problem.detail = describe_unclean_next(sight, node, is_paused, fencing, arena);
-        problem.remedies.command = mu_show_remote_confirmation(sight, node->id, arena);
+        problem.detail = describe_unclean_next(context, node, is_paused, fencing, arena);
+        problem.remedies.command = mu_show_remote_confirmation(context, node->id, arena);
         break;
     case MU_NODE_STATE_LOST_GRACE:
         problem.message = "the connection was lost, and the node's resources are left in place";
         problem.detail = is_paused ? "the cluster keeps trying to connect"
                                    : "the node will be fenced unless a member can connect to it";
         if (!is_paused && !mu_state_is_left_alone(node)) {
-            add_outlook(sight, node, &problem, arena);
+            add_next_step(context, node, &problem, arena);
         }
         break;
     case MU_NODE_STATE_UNKNOWN:
@@ -282,10 +282,10 @@ mu_show_remote_check(const struct mu_sight *sight, const struct mu_state_node *n
         problem.message = "has not been connected since the cluster started";
         problem.detail = "the node might be running resources, so it will be fenced unless a member "
                          "can connect to it";
-        add_outlook(sight, node, &problem, arena);
+        add_next_step(context, node, &problem, arena);
         break;
     case MU_NODE_STATE_DOWN:
-        if (is_down_on_purpose(sight, node)) {
+        if (is_down_on_purpose(context, node)) {
             return problem;
         }
         problem.message = node->was_fenced             ? "offline: fenced or confirmed off"

@@ -12,7 +12,7 @@ static const char subject[] = "self-fencing";
 
 /* Returns null for an empty text. */
 static const char *
-clean(const char *text, struct mu_arena *arena)
+text_sanitize(const char *text, struct mu_arena *arena)
 {
     return text && *text ? mu_show_clean(mu_arena_strdup(arena, text)) : NULL;
 }
@@ -35,9 +35,9 @@ arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences
         }
     }
     return json_pack("{s:s?, s:o, s:s?}", arbiter->is_witness ? "address" : "path",
-                     clean(arbiter->address, arena), "granting",
+                     text_sanitize(arbiter->address, arena), "granting",
                      arbiter->is_known ? json_boolean(!cause) : json_null(), "problem",
-                     clean(cause, arena));
+                     text_sanitize(cause, arena));
 }
 
 /* Guests are left out, because they are fenced by the stop of their container. */
@@ -136,14 +136,14 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
     missing = json_array();
     for (uint32_t i = 0; i < leases->nodes[node].missing.count; i++) {
         (void)json_array_append_new(
-            missing, json_string(clean(leases->nodes[node].missing.items[i].line, arena)));
+            missing, json_string(text_sanitize(leases->nodes[node].missing.items[i].line, arena)));
     }
     return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
                      mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms),
-                     "wait_ms", ms_build(status->wait_ms), "problem", clean(status->problem, arena),
-                     "missing", missing, "watchdog", clean(status->watchdog, arena), "last_reset",
-                     clean(status->last_reset, arena), "last_test",
-                     clean(status->last_test, arena), "timing", clean(status->timing, arena));
+                     "wait_ms", ms_build(status->wait_ms), "problem", text_sanitize(status->problem, arena),
+                     "missing", missing, "watchdog", text_sanitize(status->watchdog, arena), "last_reset",
+                     text_sanitize(status->last_reset, arena), "last_test",
+                     text_sanitize(status->last_test, arena), "timing", text_sanitize(status->timing, arena));
 }
 
 static const char *
@@ -187,7 +187,7 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
                 ? "the node can start resources again as soon as it has a lease"
                 : "bring the voters back; if the missing nodes are powered off and stay off, run: "
                   "muster cluster force-start";
-    } else if (fault && !leases->nodes[node].is_bound && mu_leases_is_alone(leases, node)) {
+    } else if (fault && !leases->nodes[node].is_bound && mu_leases_is_last_voter(leases, node)) {
         hazard.severity = MU_SEVERITY_NOTICE;
         hazard.message = "not armed, because no other node is online to take over";
         hazard.remedies.advice = "the node is armed when enough nodes have joined";

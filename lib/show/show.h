@@ -13,21 +13,21 @@
 
 #include "alert/alert.h"
 #include "base/errbuf.h"
-#include "show/sight.h"
+#include "show/status_context.h"
 #include "show/tree.h"
 
 /* The answers. Each returns a new reference. */
-json_t *mu_show_status(const struct mu_sight *sight,
+json_t *mu_show_status(const struct mu_status_context *context,
                        struct mu_arena *scratch);
 /* Nodes with their transient attributes; it needs no plan. */
-json_t *mu_show_nodes(const struct mu_sight *sight,
+json_t *mu_show_nodes(const struct mu_status_context *context,
                       struct mu_arena *scratch);
-json_t *mu_show_plan(const struct mu_sight *sight,
+json_t *mu_show_plan(const struct mu_status_context *context,
                      struct mu_arena *scratch);
-json_t *mu_show_cib(const struct mu_sight *sight, bool with_status,
+json_t *mu_show_cib(const struct mu_status_context *context, bool with_status,
                     struct mu_arena *scratch);
 /* The same with the member "xml", which is long, beside it on 'scratch'. */
-json_t *mu_show_cib_apart(const struct mu_sight *sight, bool with_status,
+json_t *mu_show_cib_apart(const struct mu_status_context *context, bool with_status,
                           struct mu_arena *scratch, struct mu_span *ret_xml);
 
 /* The actions of 'plan', and what each waits for. */
@@ -73,21 +73,21 @@ uint32_t mu_show_changes_count(const struct mu_state *state, struct mu_span xml,
                                struct mu_arena *scratch);
 
 /* Builds the array "fencing": what was asked for, and what came of it. */
-json_t *mu_show_fencing(const struct mu_sight *sight,
+json_t *mu_show_fencing(const struct mu_status_context *context,
                         struct mu_arena *scratch);
 
 /* Builds the array "problems". '*ret_is_degraded' tells whether one of them is
  * about something that is not as wanted. */
-json_t *mu_show_problems(const struct mu_sight *sight,
+json_t *mu_show_problems(const struct mu_status_context *context,
                          const struct mu_tree *tree,
                          bool *ret_is_degraded, struct mu_arena *arena);
 
 /* How things stand, all but 'is_busy'; on 'arena'. */
-struct mu_alert_stand mu_show_stand(const struct mu_sight *sight,
+struct mu_alert_health mu_show_stand(const struct mu_status_context *context,
                                     struct mu_arena *arena);
 
 /* Builds the array "overrides": what operators have set, with its end. */
-json_t *mu_show_overrides(const struct mu_sight *sight,
+json_t *mu_show_overrides(const struct mu_status_context *context,
                           struct mu_arena *scratch);
 
 /* The revision of the configuration: "0.12.3" in full, "0.12" as the base of a

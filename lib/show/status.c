@@ -22,7 +22,7 @@
 #include "whatif/verdict.h"
 
 struct build {
-    const struct mu_sight *sight;
+    const struct mu_status_context *sight;
     struct mu_tree tree; /* Empty without a configuration. */
     struct mu_arena *arena;
     struct mu_history_index *histories;
@@ -55,7 +55,7 @@ since_of(const struct build *build, const struct mu_tree_item *item)
 
 /* Before a cold start only the stored configuration is known. */
 static bool
-is_waiting(const struct mu_sight *sight)
+is_waiting(const struct mu_status_context *sight)
 {
     return sight->awaited && sight->phase != MU_CORE_ACTIVE;
 }
@@ -76,11 +76,11 @@ fields_add(json_t *object, json_t *fields)
 
 /* Never shows an outdated verdict. A 'survives' that has been a string stays one. */
 static json_t *
-verdict_build(const struct mu_sight *sight, struct mu_arena *arena)
+verdict_build(const struct mu_status_context *sight, struct mu_arena *arena)
 {
     const struct mu_resilience_answer *outlook = sight->outlook;
     bool is_live = sight->snapshot && sight->phase == MU_CORE_ACTIVE &&
-                   !sight->trouble && !sight->is_deaf;
+                   !sight->trouble && !sight->is_lease_expired;
     const char *fault =
         is_live ? mu_verdict_present_fault(arena, sight->snapshot, sight->plan) : NULL;
 
@@ -101,7 +101,7 @@ verdict_build(const struct mu_sight *sight, struct mu_arena *arena)
 }
 
 static json_t *
-cluster_build(const struct mu_sight *sight, const struct mu_leases *leases, struct mu_arena *arena)
+cluster_build(const struct mu_status_context *sight, const struct mu_leases *leases, struct mu_arena *arena)
 {
     const struct mu_state *state = sight->state;
     struct mu_config_options options = {0};
@@ -142,7 +142,7 @@ cluster_build(const struct mu_sight *sight, const struct mu_leases *leases, stru
 }
 
 static const char *
-node_reason(const struct mu_sight *sight, const struct mu_state_node *node,
+node_reason(const struct mu_status_context *sight, const struct mu_state_node *node,
             const struct mu_plan_node *planned)
 {
     if (planned && planned->is_standby_on_fail) {
@@ -225,7 +225,7 @@ node_cmp(const void *a, const void *b)
 }
 
 json_t *
-mu_show_nodes(const struct mu_sight *sight, struct mu_arena *scratch)
+mu_show_nodes(const struct mu_status_context *sight, struct mu_arena *scratch)
 {
     const struct mu_state *state = sight->state;
     uint32_t count = state ? state->nodes_count : 0;
@@ -262,7 +262,7 @@ mu_show_nodes(const struct mu_sight *sight, struct mu_arena *scratch)
 static json_t *
 node_build(const struct build *build, const struct mu_state_node *node, uint32_t at)
 {
-    const struct mu_sight *sight = build->sight;
+    const struct mu_status_context *sight = build->sight;
     const struct mu_plan_node *planned =
         at == MU_CONFIG_NONE ? NULL : &sight->plan->nodes_before[at];
     bool is_member = node && (node->state == MU_NODE_STATE_ACTIVE ||
@@ -324,7 +324,7 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
 static json_t *
 nodes_build(const struct build *build)
 {
-    const struct mu_sight *sight = build->sight;
+    const struct mu_status_context *sight = build->sight;
     json_t *nodes = json_array();
 
     if (sight->snapshot) {
@@ -529,7 +529,7 @@ resources_build(const struct build *build)
 }
 
 json_t *
-mu_show_fencing(const struct mu_sight *sight,
+mu_show_fencing(const struct mu_status_context *sight,
                 struct mu_arena *scratch)
 {
     static const char *const words[] = {
@@ -624,7 +624,7 @@ held_mark_unknown(const struct mu_tree *tree)
 }
 
 json_t *
-mu_show_status(const struct mu_sight *sight, struct mu_arena *scratch)
+mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
 {
     struct mu_history_index histories = {.state = sight->state, .arena = scratch};
     struct build build = {.sight = sight, .arena = scratch, .histories = &histories};

@@ -235,7 +235,7 @@ is_node_back(const json_t *one, const struct mu_state *state)
 
 void
 mu_timeline_look(struct mu_timeline *timeline,
-                 const struct mu_sight *sight, json_t *ended)
+                 const struct mu_status_context *sight, json_t *ended)
 {
     json_t *one;
     size_t i;

@@ -11,7 +11,7 @@
  *
  * Invariant: a bounded number of timelines with a bounded number of steps. */
 
-#include "show/sight.h"
+#include "show/status_context.h"
 
 struct mu_timeline;
 
@@ -46,7 +46,7 @@ void mu_timeline_start(struct mu_timeline *timeline, const char *resource, int64
 
 /* Looks for quiet, and appends what ends with it to the array 'ended'. */
 void mu_timeline_look(struct mu_timeline *timeline,
-                      const struct mu_sight *sight, json_t *ended);
+                      const struct mu_status_context *sight, json_t *ended);
 
 /* Takes up one that ended before this daemon; a new reference. */
 void mu_timeline_recall(struct mu_timeline *timeline, json_t *one);

@@ -28,7 +28,7 @@ struct steps {
 
 /* Whether an action brings an instance where it is wanted. */
 static bool
-is_step(const struct mu_action *action)
+is_placement_action(const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE && action->op.interval_ms == 0 &&
            action->task != MU_TASK_NOTIFY;
@@ -63,7 +63,7 @@ steps_make(const struct build *build)
         if (one->kind == MU_ACTION_FENCE && !build->snapshot->status->nodes[one->node].is_remote) {
             return (struct steps){NULL, NULL};
         }
-        if (is_step(one)) {
+        if (is_placement_action(one)) {
             uint32_t *first = steps_of(build, &steps, one->primitive);
 
             steps.next[i - 1] = *first;
@@ -493,7 +493,7 @@ replicas_add(const struct build *build, struct mu_tree_item *bundle)
 
 /* What a group or clone has of all its members. */
 static void
-sum_up(struct mu_tree_item *item)
+child_aggregate(struct mu_tree_item *item)
 {
     for (size_t i = 0; i < item->children.count; i++) {
         const struct mu_tree_item *child = item->children.items[i];
@@ -552,7 +552,7 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
         }
     }
     item->rows_count = (uint32_t)(tree->rows.count - row - 1);
-    sum_up(item);
+    child_aggregate(item);
 }
 
 static void

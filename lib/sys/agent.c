@@ -43,21 +43,21 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
                 const struct mu_agent_name *name, char **ret_path,
                 struct mu_errbuf *err)
 {
-    const char *folder = NULL;
+    const char *directory = NULL;
     char *path;
     int rc = name_validate(name->type, "type", err);
 
     switch (name->agent_class) {
     case MU_AGENT_OCF:
         rc = rc ? rc : name_validate(name->provider, "provider", err);
-        folder = mu_text_make(arena, "%s/resource.d/%s", host->ocf_root,
+        directory = mu_text_make(arena, "%s/resource.d/%s", host->ocf_root,
                               name->provider ? name->provider : "");
         break;
     case MU_AGENT_LSB:
-        folder = host->lsb_folder;
+        directory = host->lsb_folder;
         break;
     case MU_AGENT_FENCE:
-        folder = host->fence_folder;
+        directory = host->fence_folder;
         break;
     case MU_AGENT_SYSTEMD:
     case MU_AGENT_SERVICE:
@@ -68,7 +68,7 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
     if (rc < 0) {
         return rc;
     }
-    path = mu_text_make(arena, "%s/%s", folder, name->type);
+    path = mu_text_make(arena, "%s/%s", directory, name->type);
     rc = mu_agent_check_path(path, err);
     if (rc < 0) {
         return rc;

@@ -43,14 +43,14 @@ secret_read(const struct mu_agent_context *context, const char *name,
             const char **ret_path)
 {
     const char *resource = context->request->op.resource;
-    const char *folder = context->host->secrets_folder;
+    const char *directory = context->host->secrets_folder;
     char *path =
-        mu_text_make(context->arena, "%s/%s/%s", folder, resource, name);
+        mu_text_make(context->arena, "%s/%s/%s", directory, resource, name);
     char *text = text_read(context->arena, path);
     const char *colon = strrchr(resource, ':');
 
     if (!text && errno == ENOENT && colon) {
-        path = mu_text_make(context->arena, "%s/%.*s/%s", folder,
+        path = mu_text_make(context->arena, "%s/%.*s/%s", directory,
                             (int)(colon - resource), resource, name);
         text = text_read(context->arena, path);
     }

@@ -189,7 +189,7 @@ names_parse(const struct entry *entry)
 }
 
 static bool
-is_same(const struct mu_passwd_ids *a, const struct mu_passwd_ids *b)
+ids_equal(const struct mu_passwd_ids *a, const struct mu_passwd_ids *b)
 {
     return a->uid == b->uid && a->gids_count == b->gids_count &&
            memcmp(a->gids, b->gids, a->gids_count * sizeof(gid_t)) == 0;
@@ -207,7 +207,7 @@ mu_passwd_lookup(struct mu_passwd_cache *cache, const struct mu_passwd_ids *ids,
 
         if (entry->state == STATE_FREE) {
             unused = entry->pid == 0 ? entry : unused;
-        } else if (is_same(&entry->ids, ids)) {
+        } else if (ids_equal(&entry->ids, ids)) {
             *ret_names = names_parse(entry);
             return entry->state != STATE_RUNNING;
         }

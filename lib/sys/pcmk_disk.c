@@ -152,16 +152,16 @@ file_equals(int directory, const char *name, struct mu_span content)
 }
 
 static bool
-is_ours(int directory, const char *name)
+has_our_signature(int directory, const char *name)
 {
     return file_equals(directory, name_with(name, ".sig").text,
                        span_of(signature));
 }
 
 static void
-ours_remove(int directory, const char *name)
+signed_file_remove(int directory, const char *name)
 {
-    if (is_ours(directory, name) &&
+    if (has_our_signature(directory, name) &&
         (unlinkat(directory, name, 0) == 0 || errno == ENOENT)) {
         (void)unlinkat(directory, name_with(name, ".sig").text, 0);
     }
@@ -191,7 +191,7 @@ checkpoint_next(int directory)
 
 /* Gives the present cib.xml a second name, so that it can be replaced. */
 static int
-cib_keep(int directory)
+cib_back_up(int directory)
 {
     unsigned long number = checkpoint_next(directory);
     struct name checkpoint = checkpoint_name(number);
@@ -210,7 +210,7 @@ cib_keep(int directory)
                    : MU_PCMK_DISK_FOUND;
     }
     if (number > CHECKPOINTS_COUNT) {
-        ours_remove(directory,
+        signed_file_remove(directory,
                     checkpoint_name(number - CHECKPOINTS_COUNT).text);
     }
     return linkat(directory, cib_name, directory, checkpoint.text, 0) < 0
@@ -221,14 +221,14 @@ cib_keep(int directory)
 static int
 cib_replace(int directory, struct mu_span xml)
 {
-    bool is_signed = is_ours(directory, cib_name);
+    bool is_signed = has_our_signature(directory, cib_name);
     int kept;
     int error;
 
     if (is_signed && file_equals(directory, cib_name, xml)) {
         return 0;
     }
-    kept = cib_keep(directory);
+    kept = cib_back_up(directory);
     error = kept < 0 ? kept : 0;
     if (!error && !is_signed) {
         const struct name name = name_with(cib_name, ".sig");
@@ -313,9 +313,9 @@ mu_pcmk_disk_remove_cibs(const char *top)
     if (directory < 0) {
         return;
     }
-    ours_remove(directory, cib_name);
+    signed_file_remove(directory, cib_name);
     for (unsigned i = 0; i <= CHECKPOINTS_COUNT && number > 0; i++) {
-        ours_remove(directory, checkpoint_name(--number).text);
+        signed_file_remove(directory, checkpoint_name(--number).text);
     }
     (void)close(directory);
 }

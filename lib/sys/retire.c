@@ -72,7 +72,7 @@ entries_move(int state, int retired, struct dirent **entries, int count)
 }
 
 static int
-final_name_give(int retired, char ret_name[static NAME_SIZE])
+rename_with_timestamp(int retired, char ret_name[static NAME_SIZE])
 {
     time_t now = (time_t)(mu_clock_wall_ms() / 1000);
     char stamp[STAMP_SIZE];
@@ -110,7 +110,7 @@ entries_retire(const char *directory, struct dirent **entries, int count,
     if (retired >= 0) {
         rc = entries_move(state, retired, entries, count);
         if (rc == 0) {
-            rc = final_name_give(retired, ret_name);
+            rc = rename_with_timestamp(retired, ret_name);
         }
         (void)close(retired);
     }

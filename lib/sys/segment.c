@@ -56,7 +56,7 @@ mu_segment_encoder_free(struct mu_segment_encoder *encoder)
 
 /* Runs deflate() or inflate() over 'input'. */
 static bool
-convert(z_stream *stream, int (*function)(z_stream *, int), struct mu_span input,
+zlib_run(z_stream *stream, int (*function)(z_stream *, int), struct mu_span input,
         struct mu_writer *output)
 {
     unsigned char chunk[CHUNK_SIZE];
@@ -108,7 +108,7 @@ mu_segment_encode(struct mu_segment_encoder *encoder, const struct mu_segment_bl
         write_checksum(&writer, 0);
     }
     mu_writer_init(&compressed, arena);
-    (void)convert(&encoder->stream, deflate, block->entries, &compressed);
+    (void)zlib_run(&encoder->stream, deflate, block->entries, &compressed);
     from = writer.size;
     mu_writer_u32(&writer, (uint32_t)compressed.size | (block->is_last ? LAST_BLOCK : 0));
     mu_writer_i64(&writer, block->until_ms);
@@ -176,7 +176,7 @@ decode_blocks(struct mu_span rest, z_stream *stream, struct mu_writer *entries,
             return MU_SEGMENT_TRUNCATED;
         }
         if (!is_intact(rest.data, size) ||
-            !convert(stream, inflate, (struct mu_span){reader.data, head & ~LAST_BLOCK}, entries)) {
+            !zlib_run(stream, inflate, (struct mu_span){reader.data, head & ~LAST_BLOCK}, entries)) {
             return MU_SEGMENT_DAMAGED;
         }
         segment->entries = mu_writer_get(entries);

@@ -249,7 +249,7 @@ check_plain(const char *text, struct mu_errbuf *err)
     struct mu_typography found;
 
     for (const char *c = text; *c && *c != '#'; c++) {
-        if (mu_typography_look(c, strlen(c), &found)) {
+        if (mu_typography_detect(c, strlen(c), &found)) {
             mu_errbuf_set(err, "the line contains %s (U+%04X); %s%s",
                           found.name, (unsigned)found.code,
                           found.plain ? "replace it with " : "",

@@ -38,7 +38,7 @@ struct mu_tls_stream {
     enum phase phase;
     struct mu_tls *tls;
     struct mu_loop_timer timer; /* The deadline of the phase, or of a stall. */
-    struct mu_instant heard;    /* Its start, or the newest sign of the peer. */
+    struct mu_instant last_received;    /* Its start, or the newest sign of the peer. */
     struct buffer input;
     struct buffer output;
     enum mu_tls_fault fault; /* While FAILING. */
@@ -98,7 +98,7 @@ fail(struct mu_tls_stream *stream, enum mu_tls_fault fault, int error)
 }
 
 static void
-watch(struct mu_tls_stream *stream, int events)
+poll_events_update(struct mu_tls_stream *stream, int events)
 {
     if (events != stream->events) {
         int error = mu_loop_fd_modify(stream->loop, stream->fd, events);
@@ -143,7 +143,7 @@ output_flush(struct mu_tls_stream *stream)
         mu_loop_timer_arm(&stream->timer,
                           mu_instant_after(mu_clock_now(), stream->handler->stall_ms));
     }
-    watch(stream, stream->is_resuming ? POLLIN | POLLOUT : POLLIN);
+    poll_events_update(stream, stream->is_resuming ? POLLIN | POLLOUT : POLLIN);
 }
 
 static void
@@ -193,13 +193,13 @@ handshake_continue(struct mu_tls_stream *stream)
     int event = mu_tls_handshake(stream->tls, &fault);
 
     if (event) {
-        watch(stream, event);
+        poll_events_update(stream, event);
     } else if (fault) {
         fail(stream, fault, 0);
     } else {
         stream->phase = OPEN;
         mu_loop_timer_disarm(&stream->timer);
-        watch(stream, POLLIN);
+        poll_events_update(stream, POLLIN);
         stream->handler->opened(stream->user);
     }
 }
@@ -231,7 +231,7 @@ on_ready(void *user, int fd, int events)
     (void)fd;
     stream->is_calling = true;
     if (stream->phase == CONNECTING || (events & POLLIN)) {
-        stream->heard = mu_clock_now();
+        stream->last_received = mu_clock_now();
     }
     if (stream->phase == CONNECTING) {
         connect_finish(stream);
@@ -286,7 +286,7 @@ mu_tls_stream_new(const struct mu_tls_stream_config *config)
                                      .user = config->user,
                                      .fd = config->fd,
                                      .tls = tls,
-                                     .heard = mu_clock_now(),
+                                     .last_received = mu_clock_now(),
                                      .events = config->identity ? POLLOUT : POLLIN,
                                      .phase = config->identity ? CONNECTING : HANDSHAKING};
     mu_loop_timer_init(&stream->timer, stream->loop, on_timer, stream);
@@ -342,7 +342,7 @@ mu_tls_stream_is_quiet(const struct mu_tls_stream *stream, int64_t duration_ms)
     struct pollfd sign = {.fd = stream->fd,
                           .events = stream->phase == CONNECTING ? POLLOUT : POLLIN};
 
-    return stream->phase < FAILING && mu_clock_now().ms - stream->heard.ms >= duration_ms &&
+    return stream->phase < FAILING && mu_clock_now().ms - stream->last_received.ms >= duration_ms &&
            poll(&sign, 1, 0) == 0;
 }
 

@@ -47,7 +47,7 @@ change_find(int64_t before_s, int64_t after_s)
 }
 
 void
-mu_zone_here(int64_t wall_ms, struct mu_zone *zone)
+mu_zone_read_local(int64_t wall_ms, struct mu_zone *zone)
 {
     time_t now = (time_t)(wall_ms / 1000);
     struct tm date = {0};
@@ -115,7 +115,7 @@ zone_load(const char *name, int64_t wall_ms, struct mu_zone *zone)
     char *saved;
 
     if (!name[0]) {
-        mu_zone_here(wall_ms, zone);
+        mu_zone_read_local(wall_ms, zone);
         return;
     }
     *zone = (struct mu_zone){0};
@@ -125,7 +125,7 @@ zone_load(const char *name, int64_t wall_ms, struct mu_zone *zone)
     saved = variable ? strdup(variable) : NULL;
     (void)mu_text_format(path, sizeof(path), ":" DATABASE "%s", name);
     (void)setenv("TZ", path, 1);
-    mu_zone_here(wall_ms, zone);
+    mu_zone_read_local(wall_ms, zone);
     (void)(saved ? setenv("TZ", saved, 1) : unsetenv("TZ"));
     free(saved);
     tzset();

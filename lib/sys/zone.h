@@ -12,7 +12,7 @@
 /* Fills 'zone' with the offsets of the machine's zone (or that of TZ) from the
  * beginning of the year before 'wall_ms' on. Called again for a time of the
  * same year it gives the same, unless the zone was set anew. */
-void mu_zone_here(int64_t wall_ms, struct mu_zone *zone);
+void mu_zone_read_local(int64_t wall_ms, struct mu_zone *zone);
 
 /* The zones in /usr/share/zoneinfo. Loading one changes TZ for a moment, so that is not for
  * threads. */

@@ -1082,7 +1082,7 @@ mu_audit_cmp(const struct mu_audit_outcome *left,
 const char *
 mu_audit_advice(struct mu_arena *arena, const struct mu_audit_outcome *outcome)
 {
-    const struct mu_shifts *shifts = &outcome->shifts;
+    const struct mu_rebalances *shifts = &outcome->shifts;
 
     if (outcome->event.kind == MU_AUDIT_NETWORK) {
         return "the resources start again when the nodes have rebooted; to survive a longer "

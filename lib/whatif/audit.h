@@ -86,7 +86,7 @@ struct mu_audit_outcome {
     uint32_t moved_count; /* Primitives that run elsewhere afterwards. */
     const struct mu_audit_loss *losses; /* The lost ones first. */
     uint32_t losses_count;
-    struct mu_shifts shifts; /* A lost node: what moves on the others. */
+    struct mu_rebalances shifts; /* A lost node: what moves on the others. */
     struct mu_resets resets; /* The nodes that reset themselves as a result. */
 };
 

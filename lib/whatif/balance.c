@@ -51,7 +51,7 @@ struct option {
 };
 
 struct search {
-    struct mu_balance_scene scene;
+    struct mu_balance_context cluster;
     struct mu_arena scratch;
     struct host *hosts;
     struct mu_balance_node *nodes;
@@ -124,7 +124,7 @@ percent_with(const struct host *host, enum mu_balance_metric metric, int64_t mor
 static int32_t
 limit_of(const struct search *search, enum mu_balance_metric metric)
 {
-    return metric == MU_BALANCE_CPU ? search->scene.policy.threshold
+    return metric == MU_BALANCE_CPU ? search->cluster.policy.threshold
                                     : 100 - MU_LOAD_MEMORY_RESERVE;
 }
 
@@ -135,17 +135,17 @@ short_ms_of(const struct mu_load *load, enum mu_balance_metric metric)
 }
 
 static bool
-is_settling(const struct mu_balance_scene *scene, const char *node)
+is_settling(const struct mu_balance_context *cluster, const char *node)
 {
-    const struct mu_balance_history *history = &scene->input->history;
-    const int64_t since_ms = scene->snapshot->now_ms - scene->policy.settle_ms;
+    const struct mu_balance_history *history = &cluster->input->history;
+    const int64_t since_ms = cluster->snapshot->now_ms - cluster->policy.settle_ms;
 
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_balance_record *one = &history->items[i];
 
         if (one->wall_ms + MU_BALANCE_MOVE_LIMIT_MS > since_ms &&
             (strcmp(one->move.from.node, node) == 0 || strcmp(one->move.to.node, node) == 0) &&
-            mu_balance_arrived_ms(scene->snapshot, one) > since_ms) {
+            mu_balance_arrived_ms(cluster->snapshot, one) > since_ms) {
             return true;
         }
     }
@@ -165,8 +165,8 @@ mu_balance_is_bundle_node(const struct mu_snapshot *snapshot, uint32_t index)
 static void
 state_find(struct search *search, uint32_t index)
 {
-    const struct mu_plan_node *state = &search->scene.plan->nodes_before[index];
-    struct mu_arena *arena = search->scene.arena;
+    const struct mu_plan_node *state = &search->cluster.plan->nodes_before[index];
+    struct mu_arena *arena = search->cluster.arena;
     struct mu_balance_node *node = &search->nodes[index];
     struct host *host = &search->hosts[index];
 
@@ -180,7 +180,7 @@ state_find(struct search *search, uint32_t index)
         node->state = state->is_online ? "shutting down" : "offline";
         host->unfit = mu_text_make(arena, "is %s", node->state);
         host->remedy = mu_text_make(arena,
-                                    search->scene.snapshot->status->nodes[index].is_remote
+                                    search->cluster.snapshot->status->nodes[index].is_remote
                                         ? "muster why %s"
                                         : "start the cluster on %s",
                                     node->name);
@@ -213,7 +213,7 @@ unfit_find(const struct search *search, uint32_t index)
     if (node->overloaded_ms > 0) {
         return "is overloaded";
     }
-    if (host->load->calm_ms < search->scene.policy.hold_ms) {
+    if (host->load->calm_ms < search->cluster.policy.hold_ms) {
         return "has not been below the limits for balance-hold yet";
     }
     return host->is_settling ? "took part in a move recently" : NULL;
@@ -222,17 +222,17 @@ unfit_find(const struct search *search, uint32_t index)
 static void
 node_read(struct search *search, uint32_t index)
 {
-    const char *name = search->scene.snapshot->status->nodes[index].name;
-    const bool is_online = search->scene.plan->nodes_before[index].is_online;
+    const char *name = search->cluster.snapshot->status->nodes[index].name;
+    const bool is_online = search->cluster.plan->nodes_before[index].is_online;
     const struct mu_load *load =
-        is_online ? mu_loads_find(&search->scene.input->loads, name) : NULL;
+        is_online ? mu_loads_find(&search->cluster.input->loads, name) : NULL;
     struct mu_balance_node *node = &search->nodes[index];
     struct host *host = &search->hosts[index];
 
     *node = (struct mu_balance_node){
         .name = name,
         .is_online = is_online,
-        .is_bundle = mu_balance_is_bundle_node(search->scene.snapshot, index)};
+        .is_bundle = mu_balance_is_bundle_node(search->cluster.snapshot, index)};
     *host = (struct host){.load = load, .capacity = {1, 1}};
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
         node->percent[metric] = mu_balance_percent(load, metric);
@@ -248,7 +248,7 @@ node_read(struct search *search, uint32_t index)
             node->metric = metric;
         }
     }
-    host->is_settling = is_settling(&search->scene, name);
+    host->is_settling = is_settling(&search->cluster, name);
     state_find(search, index);
     host->unfit = host->unfit ? host->unfit : unfit_find(search, index);
     host->is_done = node->overloaded_ms == 0;
@@ -259,20 +259,20 @@ node_read(struct search *search, uint32_t index)
 static void
 member_add(const struct search *search, struct unit *unit, uint32_t top)
 {
-    const struct mu_balance_scene *scene = &search->scene;
+    const struct mu_balance_context *cluster = &search->cluster;
 
     if (unit->members.count == 0) {
-        *mu_vec_add(scene->arena, &unit->members) = scene->snapshot->config->resources[unit->lead].id;
+        *mu_vec_add(cluster->arena, &unit->members) = cluster->snapshot->config->resources[unit->lead].id;
     }
     if (top != unit->lead) {
-        *mu_vec_add(scene->arena, &unit->members) = scene->snapshot->config->resources[top].id;
+        *mu_vec_add(cluster->arena, &unit->members) = cluster->snapshot->config->resources[top].id;
     }
-    unit->is_live = unit->is_live && mu_balance_is_live(scene, top);
-    for (uint32_t i = 0; i < scene->plan->before_count; i++) {
-        const struct mu_plan_placement *one = &scene->plan->before[i];
+    unit->is_live = unit->is_live && mu_balance_is_live(cluster, top);
+    for (uint32_t i = 0; i < cluster->plan->before_count; i++) {
+        const struct mu_plan_placement *one = &cluster->plan->before[i];
         const struct mu_load_resource *usage;
 
-        if (!mu_balance_is_active_in(scene, one, top)) {
+        if (!mu_balance_is_active_in(cluster, one, top)) {
             continue;
         }
         usage = mu_load_find_resource(search->hosts[unit->from].load, one->resource);
@@ -290,14 +290,14 @@ static struct unit
 unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric metric,
           const bool *is_member)
 {
-    const struct mu_config *config = search->scene.snapshot->config;
+    const struct mu_config *config = search->cluster.snapshot->config;
     struct unit unit = {.lead = lead,
-                        .from = search->scene.node[lead],
+                        .from = search->cluster.node[lead],
                         .metric = metric,
                         .is_live = true};
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (is_member ? is_member[i] : search->scene.lead[i] == lead) {
+        if (is_member ? is_member[i] : search->cluster.lead[i] == lead) {
             member_add(search, &unit, i);
         }
     }
@@ -322,7 +322,7 @@ move_estimate(const struct search *search, const struct unit *unit, uint32_t to)
     const struct host *target = &search->hosts[to];
 
     return (struct mu_balance_move){
-        .resource = search->scene.snapshot->config->resources[unit->lead].id,
+        .resource = search->cluster.snapshot->config->resources[unit->lead].id,
         .members = unit->members.items,
         .members_count = (uint32_t)unit->members.count,
         .metric = metric,
@@ -338,7 +338,7 @@ move_estimate(const struct search *search, const struct unit *unit, uint32_t to)
 static struct mu_diagnostic *
 unmeasured_refuse(const struct search *search, const struct unit *unit)
 {
-    return mu_balance_obstacle(search->scene.arena, MU_CODE_UNKNOWN_LOAD,
+    return mu_balance_obstacle(search->cluster.arena, MU_CODE_UNKNOWN_LOAD,
                                "wait a minute; see MEASUREMENT in muster-balance(8)",
                                "the usage of %s is unknown", unit->unmeasured);
 }
@@ -363,15 +363,15 @@ estimate_check(const struct search *search, const struct unit *unit, uint32_t to
         }
         if (after > allowed) {
             return mu_balance_obstacle(
-                search->scene.arena, MU_CODE_CAPACITY, "add capacity, or reduce the load",
+                search->cluster.arena, MU_CODE_CAPACITY, "add capacity, or reduce the load",
                 "the best target, %s, would reach %d%% of its %s; at most %d%% is allowed",
                 move.to.node, after, mu_balance_metric_name(metric), allowed);
         }
     }
     if (mu_balance_gain(&move) < gain_min) {
         return mu_balance_obstacle(
-            search->scene.arena, MU_CODE_GAIN,
-            mu_text_make(search->scene.arena, "to move it anyway, run: muster resource move %s %s",
+            search->cluster.arena, MU_CODE_GAIN,
+            mu_text_make(search->cluster.arena, "to move it anyway, run: muster resource move %s %s",
                          move.resource, move.to.node),
             "a move to %s would gain %d percentage points; a %s needs %d", move.to.node,
             mu_balance_gain(&move), unit->is_live ? "live migration" : "restart", gain_min);
@@ -385,14 +385,14 @@ static void
 obstacle_add(struct search *search, const char *node, struct mu_diagnostic *obstacle)
 {
     obstacle->node = node;
-    *mu_vec_add(search->scene.arena, &search->obstacles) = *obstacle;
+    *mu_vec_add(search->cluster.arena, &search->obstacles) = *obstacle;
 }
 
 /* Lists the targets for 'unit'. Returns false if it is too small to be worth a mention. */
 static bool
 options_add(struct search *search, const struct unit *unit)
 {
-    const struct mu_balance_scene *scene = &search->scene;
+    const struct mu_balance_context *cluster = &search->cluster;
     const struct host *source = &search->hosts[unit->from];
     struct mu_diagnostic **refusal = &search->refusals[unit->lead];
 
@@ -403,15 +403,15 @@ options_add(struct search *search, const struct unit *unit)
     if (unit->use[unit->metric] * 100 < source->capacity[unit->metric] * GAIN_LIVE_MIN) {
         return false;
     }
-    for (uint32_t i = 0; i < scene->snapshot->config->resources_count && !*refusal; i++) {
-        *refusal = scene->lead[i] == unit->lead ? mu_balance_check_resource(scene, i) : NULL;
+    for (uint32_t i = 0; i < cluster->snapshot->config->resources_count && !*refusal; i++) {
+        *refusal = cluster->lead[i] == unit->lead ? mu_balance_check_resource(cluster, i) : NULL;
     }
-    for (uint32_t to = 0; to < scene->plan->nodes_count && !*refusal; to++) {
+    for (uint32_t to = 0; to < cluster->plan->nodes_count && !*refusal; to++) {
         if (!search->hosts[to].unfit) {
             const struct mu_balance_move move = move_estimate(search, unit, to);
             const int32_t benefit = mu_balance_gain(&move) - (unit->is_live ? 0 : GAIN_STOP_MIN);
 
-            *mu_vec_add(scene->arena, &search->options) =
+            *mu_vec_add(cluster->arena, &search->options) =
                 (struct option){.unit = *unit, .to = to, .rank = move.to.after - benefit * 1000};
         }
     }
@@ -436,17 +436,17 @@ option_cmp(const void *a, const void *b)
 static void
 move_accept(struct search *search, const struct unit *unit, uint32_t to)
 {
-    struct mu_balance_scene *scene = &search->scene;
+    struct mu_balance_context *cluster = &search->cluster;
     struct mu_balance_trial trial = {.lead = unit->lead, .to = to};
 
-    *mu_vec_add(scene->arena, &search->moves) = move_estimate(search, unit, to);
+    *mu_vec_add(cluster->arena, &search->moves) = move_estimate(search, unit, to);
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
         search->hosts[to].used[metric] += demand_of(search, unit, metric);
         search->hosts[unit->from].used[metric] -= unit->use[metric];
     }
     /* Once more, because the result must outlive the scratch arena. */
-    (void)mu_balance_check_plan(scene, scene->arena, &trial);
-    mu_balance_scene_set(scene, trial.after);
+    (void)mu_balance_check_plan(cluster, cluster->arena, &trial);
+    mu_balance_context_set(cluster, trial.after);
 }
 
 /* Accepts the option, or returns why not. The cheap checks come first. */
@@ -461,12 +461,12 @@ option_try(struct search *search, const struct option *option)
         return obstacle;
     }
     if (search->effort++ >= TRIALS_MAX) {
-        return mu_balance_obstacle(search->scene.arena, MU_CODE_EFFORT,
+        return mu_balance_obstacle(search->cluster.arena, MU_CODE_EFFORT,
                                    "remove the other obstacles first",
                                    "not examined, because too many moves were tried before");
     }
     mu_arena_reset(&search->scratch);
-    obstacle = mu_balance_check_plan(&search->scene, &search->scratch, &trial);
+    obstacle = mu_balance_check_plan(&search->cluster, &search->scratch, &trial);
     if (obstacle) {
         return obstacle;
     }
@@ -477,7 +477,7 @@ option_try(struct search *search, const struct option *option)
         return obstacle;
     }
     search->effort += AUDIT_COST;
-    obstacle = mu_balance_check_tolerance(&search->scene, &search->scratch, &trial);
+    obstacle = mu_balance_check_tolerance(&search->cluster, &search->scratch, &trial);
     if (!obstacle) {
         move_accept(search, &unit, option->to);
     }
@@ -488,16 +488,16 @@ option_try(struct search *search, const struct option *option)
 static bool
 source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metric)
 {
-    const struct mu_balance_scene *scene = &search->scene;
-    const struct mu_config *config = scene->snapshot->config;
+    const struct mu_balance_context *cluster = &search->cluster;
+    const struct mu_config *config = cluster->snapshot->config;
     const char *name = search->nodes[from].name;
     bool has_candidate = false;
 
     search->options.count = 0;
     search->refusals =
-        mu_arena_new(scene->arena, struct mu_diagnostic *, config->resources_count + 1);
+        mu_arena_new(cluster->arena, struct mu_diagnostic *, config->resources_count + 1);
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (scene->node[i] == from && scene->lead[i] == i) {
+        if (cluster->node[i] == from && cluster->lead[i] == i) {
             const struct unit unit = unit_make(search, i, metric, NULL);
 
             has_candidate = options_add(search, &unit) || has_candidate;
@@ -525,7 +525,7 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
     }
     if (!has_candidate) {
         obstacle_add(search, name,
-                     mu_balance_obstacle(scene->arena, MU_CODE_NO_RESOURCE,
+                     mu_balance_obstacle(cluster->arena, MU_CODE_NO_RESOURCE,
                                          "look for the cause with top(1) on the node",
                                          "no resource that could move uses %d%% or more of the "
                                          "node's %s; clone instances do not move",
@@ -541,8 +541,8 @@ targets_check(const struct search *search, uint32_t from)
     struct mu_text_buffer text;
     unsigned count = 0;
 
-    mu_text_buffer_init(&text, search->scene.arena);
-    for (uint32_t i = 0; i < search->scene.plan->nodes_count; i++) {
+    mu_text_buffer_init(&text, search->cluster.arena);
+    for (uint32_t i = 0; i < search->cluster.plan->nodes_count; i++) {
         if (!search->hosts[i].unfit) {
             return NULL;
         }
@@ -561,7 +561,7 @@ targets_check(const struct search *search, uint32_t from)
     if (!remedy) {
         remedy = text.length ? "wait, or add a node" : "add a node";
     }
-    return mu_balance_obstacle(search->scene.arena, MU_CODE_NO_TARGET, remedy,
+    return mu_balance_obstacle(search->cluster.arena, MU_CODE_NO_TARGET, remedy,
                                "no node can take work: %s",
                                text.length ? text.data : "the cluster has only one node");
 }
@@ -569,8 +569,8 @@ targets_check(const struct search *search, uint32_t from)
 static struct mu_diagnostic *
 source_check(const struct search *search, uint32_t from)
 {
-    struct mu_arena *arena = search->scene.arena;
-    const struct mu_balance_policy *policy = &search->scene.policy;
+    struct mu_arena *arena = search->cluster.arena;
+    const struct mu_balance_policy *policy = &search->cluster.policy;
     const int64_t left_ms = policy->hold_ms - search->nodes[from].overloaded_ms;
 
     if (search->hosts[from].is_settling) {
@@ -605,7 +605,7 @@ source_examine(struct search *search, uint32_t from)
     for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
         const int64_t short_ms = short_ms_of(host->load, order[i]);
 
-        if (short_ms > 0 && short_ms >= search->scene.policy.hold_ms &&
+        if (short_ms > 0 && short_ms >= search->cluster.policy.hold_ms &&
             percent_with(host, order[i], 0) >= limit_of(search, order[i]) &&
             source_relieve(search, from, order[i])) {
             search->obstacles.count = known;
@@ -622,7 +622,7 @@ worst_find(const struct search *search)
     uint32_t worst = MU_PLAN_NONE;
     int32_t worst_excess = INT32_MIN;
 
-    for (uint32_t i = 0; i < search->scene.plan->nodes_count; i++) {
+    for (uint32_t i = 0; i < search->cluster.plan->nodes_count; i++) {
         for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
             int32_t excess = percent_with(&search->hosts[i], metric, 0) - limit_of(search, metric);
 
@@ -641,10 +641,10 @@ search_init(struct search *search, struct mu_arena *arena, const struct mu_balan
     const struct mu_snapshot *snapshot = input->snapshot;
 
     *search = (struct search){
-        .scene = {.arena = arena,
+        .cluster = {.arena = arena,
                   .input = input,
                   .policy = mu_balance_policy(snapshot->config, snapshot->now_ms)}};
-    mu_balance_scene_set(&search->scene, snapshot);
+    mu_balance_context_set(&search->cluster, snapshot);
 }
 
 const struct mu_balance *
@@ -661,7 +661,7 @@ mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
     for (uint32_t i = 0; i < count; i++) {
         node_read(&search, i);
     }
-    obstacle = mu_balance_check_cluster(&search.scene);
+    obstacle = mu_balance_check_cluster(&search.cluster);
     if (obstacle) {
         obstacle_add(&search, NULL, obstacle);
     }
@@ -675,7 +675,7 @@ mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
         search.hosts[from].is_done = !source_examine(&search, from);
     }
     mu_arena_done(&search.scratch);
-    *balance = (struct mu_balance){.policy = search.scene.policy,
+    *balance = (struct mu_balance){.policy = search.cluster.policy,
                                    .nodes = search.nodes,
                                    .nodes_count = count,
                                    .moves = search.moves.items,
@@ -698,14 +698,14 @@ mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
     bool is_same;
 
     search_init(&search, arena, input);
-    obstacle = mu_balance_check_cluster(&search.scene);
+    obstacle = mu_balance_check_cluster(&search.cluster);
     if (obstacle) {
         return obstacle;
     }
     is_same = trial.lead != MU_CONFIG_NONE && trial.to != MU_PLAN_NONE &&
-              search.scene.node[trial.lead] != MU_PLAN_NONE &&
-              search.scene.node[trial.lead] == mu_status_find_node(status, move->from.node);
-    obstacle = is_same ? mu_balance_check_plan(&search.scene, arena, &trial) : NULL;
+              search.cluster.node[trial.lead] != MU_PLAN_NONE &&
+              search.cluster.node[trial.lead] == mu_status_find_node(status, move->from.node);
+    obstacle = is_same ? mu_balance_check_plan(&search.cluster, arena, &trial) : NULL;
     if (obstacle) {
         return obstacle;
     }
@@ -716,5 +716,5 @@ mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
         return mu_balance_obstacle(arena, MU_CODE_BUSY, "muster balance",
                                    "the cluster has changed since the move was chosen");
     }
-    return mu_balance_check_tolerance(&search.scene, arena, &trial);
+    return mu_balance_check_tolerance(&search.cluster, arena, &trial);
 }

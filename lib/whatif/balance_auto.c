@@ -135,7 +135,7 @@ gain_measure(const struct mu_loads *loads, const struct mu_balance_move *move)
 }
 
 static void
-review(struct mu_arena *arena, const struct mu_balance_input *input,
+move_review(struct mu_arena *arena, const struct mu_balance_input *input,
        const struct mu_balance_policy *policy, struct mu_balance_step *step)
 {
     const struct mu_balance_record *record = &input->history.items[0];
@@ -214,7 +214,7 @@ mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input, in
         return step; /* The cluster permits no change now. */
     }
     if (awaits_review(&input->history, reviewed_ms)) {
-        review(arena, input, &balance->policy, &step);
+        move_review(arena, input, &balance->policy, &step);
     }
     if (step.action == MU_BALANCE_WAIT && !delay && balance->moves_count > 0) {
         step.action = MU_BALANCE_MOVE;

@@ -14,7 +14,7 @@ enum { ROUNDS_MAX = 4 }; /* Plans until the cluster must be idle. */
 
 /* One trial in progress. Only obstacles are allocated on the scene's arena. */
 struct run {
-    const struct mu_balance_scene *scene;
+    const struct mu_balance_context *cluster;
     struct mu_balance_trial *trial;
     struct mu_why why; /* The scratch arena, and the snapshot and plan under test. */
     const char *target;
@@ -25,7 +25,7 @@ static const struct mu_snapshot *
 intention_add(const struct run *run)
 {
     struct mu_arena *arena = run->why.arena;
-    const struct mu_snapshot *before = run->scene->snapshot;
+    const struct mu_snapshot *before = run->cluster->snapshot;
     struct mu_snapshot *snapshot = mu_arena_copy(arena, before, sizeof(*before));
     struct mu_config *config = mu_arena_copy(arena, before->config, sizeof(*config));
     struct mu_config_location *locations =
@@ -71,7 +71,7 @@ has_action(const struct mu_plan *plan, uint32_t primitive, enum mu_task task, ui
 }
 
 static bool
-arrives(const struct run *run, uint32_t primitive)
+starts_on_target(const struct run *run, uint32_t primitive)
 {
     return has_action(run->why.plan, primitive, MU_TASK_START, run->trial->to) ||
            has_action(run->why.plan, primitive, MU_TASK_MIGRATE_FROM, run->trial->to);
@@ -81,20 +81,20 @@ arrives(const struct run *run, uint32_t primitive)
 static struct mu_diagnostic *
 arrival_check(const struct run *run, uint32_t top)
 {
-    const struct mu_balance_scene *scene = run->scene;
+    const struct mu_balance_context *cluster = run->cluster;
 
-    for (uint32_t i = 0; i < scene->plan->before_count; i++) {
-        const struct mu_plan_placement *one = &scene->plan->before[i];
+    for (uint32_t i = 0; i < cluster->plan->before_count; i++) {
+        const struct mu_plan_placement *one = &cluster->plan->before[i];
         uint32_t instance;
         const char *cause;
 
-        if (!mu_balance_is_active_in(scene, one, top) || arrives(run, one->primitive)) {
+        if (!mu_balance_is_active_in(cluster, one, top) || starts_on_target(run, one->primitive)) {
             continue;
         }
         instance = mu_why_find(run->why.plan, one->resource);
         cause = instance == MU_PLAN_NONE ? NULL : mu_why_not(&run->why, instance, run->trial->to);
         return mu_balance_obstacle(
-            scene->arena, MU_CODE_CONSTRAINT,
+            cluster->arena, MU_CODE_CONSTRAINT,
             mu_text_make(run->why.arena, "muster why %s %s", one->resource, run->target),
             "%s would not move to %s: %s", one->resource, run->target,
             cause ? cause : "its stickiness or a constraint keeps it in place");
@@ -104,23 +104,23 @@ arrival_check(const struct run *run, uint32_t top)
 
 /* rsc_defaults does not help a resource that has a stickiness of its own. */
 static const char *
-stickiness_remedy(const struct run *run, const struct mu_shifts *shifts)
+stickiness_remedy(const struct run *run, const struct mu_rebalances *rebalances)
 {
     static const char name[] = "resource-stickiness";
     const struct mu_snapshot *snapshot = run->why.snapshot;
     const struct mu_params_context context = {
         .config = snapshot->config,
-        .resource = mu_config_find_resource(snapshot->config, shifts->items[0].instance),
+        .resource = mu_config_find_resource(snapshot->config, rebalances->items[0].instance),
         .now_ms = snapshot->now_ms};
     const struct mu_rule_input input = {.now_ms = snapshot->now_ms};
 
     if (context.resource == MU_CONFIG_NONE ||
         mu_params_meta(&context, name, NULL) ==
             mu_config_lookup(&snapshot->config->resource_defaults, name, &input, NULL)) {
-        return mu_rebalance_remedy(run->why.arena, shifts->stickiness);
+        return mu_rebalance_remedy(run->why.arena, rebalances->stickiness);
     }
     return mu_text_make(run->why.arena, "muster resource meta %s set %s %d",
-                        shifts->items[0].instance, name, shifts->stickiness);
+                        rebalances->items[0].instance, name, rebalances->stickiness);
 }
 
 /* The plan does something unwanted. 'when' is the start of a sentence. */
@@ -128,19 +128,19 @@ static struct mu_diagnostic *
 disturbance_explain(const struct run *run, const char *when, const struct mu_action *action)
 {
     struct mu_arena *scratch = run->why.arena;
-    const struct mu_shifts shifts = mu_rebalance_list(scratch, run->why.snapshot, run->why.plan);
+    const struct mu_rebalances rebalances = mu_rebalance_list(scratch, run->why.snapshot, run->why.plan);
 
-    if (shifts.count > 0) {
-        return mu_balance_obstacle(run->scene->arena, MU_CODE_STICKINESS,
-                                   stickiness_remedy(run, &shifts),
+    if (rebalances.count > 0) {
+        return mu_balance_obstacle(run->cluster->arena, MU_CODE_STICKINESS,
+                                   stickiness_remedy(run, &rebalances),
                                    "%s, the scheduler would move %s from %s to %s, because "
                                    "resource-stickiness is too low",
-                                   when, shifts.items[0].service,
-                                   run->why.snapshot->status->nodes[shifts.items[0].from].name,
-                                   run->why.snapshot->status->nodes[shifts.items[0].to].name);
+                                   when, rebalances.items[0].service,
+                                   run->why.snapshot->status->nodes[rebalances.items[0].from].name,
+                                   run->why.snapshot->status->nodes[rebalances.items[0].to].name);
     }
     return mu_balance_obstacle(
-        run->scene->arena, MU_CODE_SIDE_EFFECT,
+        run->cluster->arena, MU_CODE_SIDE_EFFECT,
         mu_text_make(scratch, "muster configure show related:%s",
                      run->why.snapshot->config->resources[action->primitive].id),
         "%s, the scheduler would %s%s%s", when,
@@ -151,12 +151,12 @@ disturbance_explain(const struct run *run, const char *when, const struct mu_act
 static struct mu_diagnostic *
 action_check(const struct run *run, const struct mu_action *action)
 {
-    const struct mu_balance_scene *scene = run->scene;
-    const struct mu_config *config = scene->snapshot->config;
+    const struct mu_balance_context *cluster = run->cluster;
+    const struct mu_config *config = cluster->snapshot->config;
     const uint32_t top = mu_config_outermost(config, action->primitive);
-    const uint32_t from = scene->node[run->trial->lead];
+    const uint32_t from = cluster->node[run->trial->lead];
 
-    if (scene->kin[top] != scene->kin[run->trial->lead] || !arrives(run, action->primitive)) {
+    if (cluster->kin[top] != cluster->kin[run->trial->lead] || !starts_on_target(run, action->primitive)) {
         return disturbance_explain(
             run, mu_text_make(run->why.arena, "with a move to %s", run->target), action);
     }
@@ -165,10 +165,10 @@ action_check(const struct run *run, const struct mu_action *action)
         return NULL;
     }
     run->trial->is_live = false;
-    if (mu_balance_may_stop(scene->snapshot, action->primitive)) {
+    if (mu_balance_may_stop(cluster->snapshot, action->primitive)) {
         return NULL;
     }
-    return mu_balance_obstacle(scene->arena, MU_CODE_NOT_ALLOWED,
+    return mu_balance_obstacle(cluster->arena, MU_CODE_NOT_ALLOWED,
                                mu_balance_stop_remedy(run->why.arena, config, action->primitive),
                                "moving %s would stop %s, which balancing may not stop",
                                config->resources[run->trial->lead].id,
@@ -179,12 +179,12 @@ action_check(const struct run *run, const struct mu_action *action)
 static struct mu_diagnostic *
 move_check(const struct run *run)
 {
-    const struct mu_balance_scene *scene = run->scene;
-    const struct mu_config *config = scene->snapshot->config;
+    const struct mu_balance_context *cluster = run->cluster;
+    const struct mu_config *config = cluster->snapshot->config;
     struct mu_diagnostic *obstacle = NULL;
 
     for (uint32_t i = 0; i < config->resources_count && !obstacle; i++) {
-        if (scene->lead[i] == run->trial->lead) {
+        if (cluster->lead[i] == run->trial->lead) {
             obstacle = arrival_check(run, i);
         }
     }
@@ -195,8 +195,8 @@ move_check(const struct run *run)
     }
     for (uint32_t i = 0; i < config->resources_count && !obstacle; i++) {
         if (run->trial->is_member[i]) {
-            obstacle = mu_balance_check_resource(scene, i);
-            obstacle = obstacle ? obstacle : mu_balance_check_return(scene, i, run->trial->to);
+            obstacle = mu_balance_check_resource(cluster, i);
+            obstacle = obstacle ? obstacle : mu_balance_check_return(cluster, i, run->trial->to);
         }
     }
     return obstacle;
@@ -205,7 +205,7 @@ move_check(const struct run *run)
 /* Carries out the plan and continues with 'config' until the cluster is idle. Nothing more
  * may be disturbed on the way. */
 static struct mu_diagnostic *
-settle(struct run *run, const struct mu_config *config)
+run_until_idle(struct run *run, const struct mu_config *config)
 {
     struct mu_arena *scratch = run->why.arena;
     const char *when = mu_text_make(scratch, "after a move to %s", run->target);
@@ -225,19 +225,19 @@ settle(struct run *run, const struct mu_config *config)
             return NULL;
         }
     }
-    return mu_balance_obstacle(run->scene->arena, MU_CODE_SIDE_EFFECT, "muster verify",
+    return mu_balance_obstacle(run->cluster->arena, MU_CODE_SIDE_EFFECT, "muster verify",
                                "%s, the cluster would not become idle", when);
 }
 
 struct mu_diagnostic *
-mu_balance_check_plan(const struct mu_balance_scene *scene, struct mu_arena *scratch,
+mu_balance_check_plan(const struct mu_balance_context *cluster, struct mu_arena *scratch,
                       struct mu_balance_trial *trial)
 {
-    const struct mu_config *config = scene->snapshot->config;
-    struct run run = {.scene = scene,
+    const struct mu_config *config = cluster->snapshot->config;
+    struct run run = {.cluster = cluster,
                       .trial = trial,
                       .why = {.arena = scratch},
-                      .target = scene->snapshot->status->nodes[trial->to].name};
+                      .target = cluster->snapshot->status->nodes[trial->to].name};
     struct mu_diagnostic *obstacle;
 
     trial->is_member = mu_arena_new(scratch, bool, config->resources_count + 1);
@@ -246,33 +246,33 @@ mu_balance_check_plan(const struct mu_balance_scene *scene, struct mu_arena *scr
     run.why.plan = mu_annotate_plan(scratch, run.why.snapshot, MU_SCHED_AHEAD);
     obstacle = move_check(&run);
     /* The cluster can plan again before it has removed the constraint. */
-    obstacle = obstacle ? obstacle : settle(&run, run.why.snapshot->config);
-    obstacle = obstacle ? obstacle : settle(&run, config);
+    obstacle = obstacle ? obstacle : run_until_idle(&run, run.why.snapshot->config);
+    obstacle = obstacle ? obstacle : run_until_idle(&run, config);
     trial->after = run.why.snapshot;
     return obstacle;
 }
 
 struct mu_diagnostic *
-mu_balance_check_tolerance(struct mu_balance_scene *scene, struct mu_arena *scratch,
+mu_balance_check_tolerance(struct mu_balance_context *cluster, struct mu_arena *scratch,
                            const struct mu_balance_trial *trial)
 {
-    const struct mu_audit_facts *facts = &scene->input->facts;
-    const struct mu_verdict_summary *before = &scene->tolerance;
+    const struct mu_audit_facts *facts = &cluster->input->facts;
+    const struct mu_verdict_summary *before = &cluster->tolerance;
     const struct mu_verdict_summary after =
         mu_verdict_assess(scratch, mu_audit_make_with(scratch, trial->after, facts));
 
-    if (!scene->has_tolerance) {
-        scene->tolerance = mu_verdict_assess(
-            scene->arena, mu_audit_make_with(scene->arena, scene->snapshot, facts));
-        scene->has_tolerance = true;
+    if (!cluster->has_tolerance) {
+        cluster->tolerance = mu_verdict_assess(
+            cluster->arena, mu_audit_make_with(cluster->arena, cluster->snapshot, facts));
+        cluster->has_tolerance = true;
     }
     if (after.verdict->tolerates >= before->verdict->tolerates &&
         after.lost_nodes <= before->lost_nodes && after.lost_pairs <= before->lost_pairs) {
         return NULL;
     }
-    return mu_balance_obstacle(scene->arena, MU_CODE_TOLERANCE, "muster audit",
+    return mu_balance_obstacle(cluster->arena, MU_CODE_TOLERANCE, "muster audit",
                                "a move to %s would lower the failure tolerance from \"%s\" to "
                                "\"%s\"",
-                               scene->snapshot->status->nodes[trial->to].name, before->figure,
+                               cluster->snapshot->status->nodes[trial->to].name, before->figure,
                                after.figure);
 }

@@ -107,7 +107,7 @@ measure_op(struct estimate *estimate, const char *resource,
 /* The times that the cluster has kept count. Where there are none, the newest
  * success of each operation in the histories, wherever it was. */
 static void
-measure(struct estimate *estimate)
+durations_collect(struct estimate *estimate)
 {
     const struct mu_status *status = estimate->snapshot->status;
 
@@ -189,7 +189,7 @@ duration_of(const struct estimate *estimate, const struct mu_action *action,
 
 /* Times one action whose predecessors all are. False when one is not. */
 static bool
-walk_one(struct estimate *estimate, uint32_t at, const bool *is_done)
+action_time_compute(struct estimate *estimate, uint32_t at, const bool *is_done)
 {
     const struct mu_action *action = &estimate->plan->actions[at];
     struct timing *timing = &estimate->timings[at];
@@ -215,7 +215,7 @@ walk_one(struct estimate *estimate, uint32_t at, const bool *is_done)
 /* Mostly an action is listed after all that it waits for: then one pass is
  * enough. A plan has no cycle, so each pass times at least one. */
 static void
-walk(struct estimate *estimate)
+action_times_compute(struct estimate *estimate)
 {
     uint32_t count = estimate->plan->actions_count;
     bool *is_done = mu_arena_new(estimate->arena, bool, count + 1);
@@ -226,7 +226,7 @@ walk(struct estimate *estimate)
     while (left > 0 && is_moving) {
         is_moving = false;
         for (uint32_t i = 0; i < count; i++) {
-            if (!is_done[i] && walk_one(estimate, i, is_done)) {
+            if (!is_done[i] && action_time_compute(estimate, i, is_done)) {
                 is_done[i] = true;
                 is_moving = true;
                 left--;
@@ -390,7 +390,7 @@ unmeasured_between(const struct estimate *estimate, uint32_t action,
 
 /* False when nothing happens to it. */
 static bool
-judge(const struct estimate *estimate, const struct service *service,
+downtime_compute(const struct estimate *estimate, const struct service *service,
       struct mu_downtime *ret)
 {
     const struct timing *timings = estimate->timings;
@@ -456,14 +456,14 @@ mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_index_init(&estimate.known, arena);
     mu_index_init(&estimate.instances, arena);
     mu_index_init(&estimate.promotions, arena);
-    measure(&estimate);
-    walk(&estimate);
+    durations_collect(&estimate);
+    action_times_compute(&estimate);
     collect_placements(&estimate);
     collect_actions(&estimate);
     for (size_t i = 0; i < estimate.services.count; i++) {
         struct mu_downtime one;
 
-        if (judge(&estimate, &estimate.services.items[i], &one)) {
+        if (downtime_compute(&estimate, &estimate.services.items[i], &one)) {
             *mu_vec_add(arena, &items) = one;
         }
     }

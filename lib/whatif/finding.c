@@ -14,7 +14,7 @@
 #include "model/lookup.h"
 #include "model/names.h"
 #include "model/override.h"
-#include "model/pace.h"
+#include "model/token_profile.h"
 #include "model/params.h"
 #include "whatif/audit.h"
 #include "whatif/fenceable.h"
@@ -236,7 +236,7 @@ judge_shifts(const struct mu_finding_view *view, struct mu_diagnostics *findings
     const struct mu_audit *audit =
         mu_audit_make(findings->arena, view->snapshot);
     const struct mu_audit_outcome *worst = NULL;
-    const struct mu_shifts *shifts;
+    const struct mu_rebalances *shifts;
 
     for (uint32_t i = 0; i < audit->events_count; i++) {
         const struct mu_audit_outcome *outcome;
@@ -847,8 +847,8 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
         uint32_t round_trip_us = machine->round_trip_us < INT32_MAX
                                      ? (uint32_t)machine->round_trip_us
                                      : INT32_MAX;
-        int64_t least_ms = mu_pace_least_ms(round_trip_us);
-        struct mu_pace pace;
+        int64_t least_ms = mu_token_profile_min_ms(round_trip_us);
+        struct mu_token_profile pace;
         int64_t wanted_ms;
 
         if (machine->token_ms > 0 && machine->token_ms < least_ms) {
@@ -864,10 +864,10 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
             return;
         }
         if (machine->token_ms <= 0 || !machine->failover ||
-            !mu_pace_choose(machine->failover, 0, &pace)) {
+            !mu_token_profile_choose(machine->failover, 0, &pace)) {
             continue;
         }
-        wanted_ms = mu_pace_token_ms(&pace, count);
+        wanted_ms = mu_token_profile_token_ms(&pace, count);
         if (machine->token_ms < wanted_ms ||
             (machine->token_ms > wanted_ms &&
              machine->token_ms > 2 * least_ms)) {

@@ -80,7 +80,7 @@ struct mu_machine {
     int64_t offset_ms; /* Its clock less ours, as far as messages tell. */
     bool is_clock_synchronized;
     int64_t token_ms;      /* Of Corosync; 0: not known. */
-    const char *failover;  /* What was chosen, see model/pace.h; or null. */
+    const char *failover;  /* What was chosen, see model/token_profile.h; or null. */
     int64_t round_trip_us; /* To the farthest node; 0: not known. */
     const struct mu_machine_agent *agents;
     uint32_t agents_count;

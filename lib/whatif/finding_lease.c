@@ -21,7 +21,7 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_diagnostics 
         mu_finding_add(findings, MU_SEVERITY_ERROR, name,
                        "run \"journalctl -u muster-guard\" on the node",
                        "the node has no lease and cannot start resources: %s", status->problem);
-    } else if (fault && !mu_leases_is_alone(leases, node)) {
+    } else if (fault && !mu_leases_is_last_voter(leases, node)) {
         mu_finding_add(findings, is_fenceable ? MU_SEVERITY_WARNING : MU_SEVERITY_ERROR, name,
                        is_fenceable
                            ? "until the cause is fixed, only a fence device can fence the node"

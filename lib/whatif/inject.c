@@ -29,7 +29,7 @@ nodes_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 }
 
 static struct mu_snapshot *
-copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+snapshot_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
      struct mu_status_node **ret_node)
 {
     struct mu_snapshot *next = nodes_copy(arena, snapshot);
@@ -82,7 +82,7 @@ mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     uint32_t node)
 {
     struct mu_status_node *lost;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &lost);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &lost);
 
     lost->is_seen = true;
     lost->is_member = false;
@@ -118,7 +118,7 @@ mu_inject_node_joined(struct mu_arena *arena,
                       const struct mu_snapshot *snapshot, uint32_t node)
 {
     struct mu_status_node *joined;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &joined);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &joined);
 
     joined->is_seen = true;
     joined->is_member = true;
@@ -137,7 +137,7 @@ mu_inject_node_standby(struct mu_arena *arena,
                        const struct mu_snapshot *snapshot, uint32_t node)
 {
     struct mu_status_node *idle;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &idle);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &idle);
 
     mu_inject_set_attribute(arena, idle, "standby", "on");
     return next;
@@ -181,7 +181,7 @@ mu_inject_resource_failed(struct mu_arena *arena,
                           const char *resource, bool is_for_good)
 {
     struct mu_status_node *where;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
     struct mu_status_resource *resources = mu_arena_new(
         arena, struct mu_status_resource, (size_t)where->resources_count + 1);
 
@@ -210,7 +210,7 @@ mu_inject_attribute(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     uint32_t node, const char *name, const char *value)
 {
     struct mu_status_node *where;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
 
     mu_inject_set_attribute(arena, where, name, value);
     return next;
@@ -238,9 +238,9 @@ mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     uint32_t node)
 {
     struct mu_status_node *down;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &down);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &down);
 
-    mu_status_end_node(down);
+    mu_status_set_node_down(down);
     down->resources_count = 0;
     if (down->is_remote) {
         down->remote_state = MU_REMOTE_STATE_DOWN;
@@ -250,43 +250,43 @@ mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 /* What is to be forgotten. */
-struct about {
+struct cleanup {
     const struct mu_config *config;
     uint32_t resource; /* Index, or MU_CONFIG_NONE: everything. */
 };
 
 /* Tells whether a history id is about the resource. */
 static bool
-is_of(const struct about *about, const char *id, size_t length)
+matches_resource(const struct cleanup *cleanup, const char *id, size_t length)
 {
     char name[MU_NAME_SIZE_MAX];
     uint32_t at;
 
-    if (about->resource == MU_CONFIG_NONE) {
+    if (cleanup->resource == MU_CONFIG_NONE) {
         return true;
     }
     if (!mu_text_format(name, sizeof(name), "%.*s", (int)length, id)) {
         return false;
     }
-    at = mu_config_find_resource(about->config, name);
+    at = mu_config_find_resource(cleanup->config, name);
     if (at == MU_CONFIG_NONE && strrchr(name, ':')) {
         *strrchr(name, ':') = '\0';
-        at = mu_config_find_resource(about->config, name);
+        at = mu_config_find_resource(cleanup->config, name);
     }
     return at != MU_CONFIG_NONE &&
-           mu_intent_is_below(about->config, at, about->resource);
+           mu_intent_is_descendant(cleanup->config, at, cleanup->resource);
 }
 
 static void
-counts_forget(struct mu_arena *arena, struct mu_status_node *node,
-              const struct about *about)
+failcounts_clear(struct mu_arena *arena, struct mu_status_node *node,
+              const struct cleanup *cleanup)
 {
     for (uint32_t i = node->attributes_count; i > 0; i--) {
         const char *name = node->attributes[i - 1].name;
         struct mu_failcount_key key;
 
         if (mu_failcount_read(name, &key) && key.op &&
-            is_of(about, key.resource, key.resource_length)) {
+            matches_resource(cleanup, key.resource, key.resource_length)) {
             mu_inject_set_attribute(arena, node, name, NULL);
         }
     }
@@ -300,12 +300,12 @@ has_failed(const struct mu_status_resource *resource)
 }
 
 struct mu_snapshot *
-mu_inject_forgotten(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+mu_inject_cleanup(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     uint32_t node, uint32_t resource, bool is_all)
 {
-    const struct about about = {snapshot->config, resource};
+    const struct cleanup cleanup = {snapshot->config, resource};
     struct mu_status_node *where;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
     struct mu_status_resource *resources = mu_arena_new(
         arena, struct mu_status_resource, (size_t)where->resources_count + 1);
     uint32_t kept = 0;
@@ -313,13 +313,13 @@ mu_inject_forgotten(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     for (uint32_t i = 0; i < where->resources_count; i++) {
         const struct mu_status_resource *one = &where->resources[i];
 
-        if (!is_of(&about, one->id, strlen(one->id)) || (!is_all && !has_failed(one))) {
+        if (!matches_resource(&cleanup, one->id, strlen(one->id)) || (!is_all && !has_failed(one))) {
             resources[kept++] = *one;
         }
     }
     where->resources = resources;
     where->resources_count = kept;
-    counts_forget(arena, where, &about);
+    failcounts_clear(arena, where, &cleanup);
     return next;
 }
 
@@ -332,7 +332,7 @@ mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         mu_arena_copy(arena, snapshot->status, sizeof(*status));
 
     next->status = status;
-    return mu_status_treat_ticket(mu_status_get_ticket(arena, &status->tickets,
+    return mu_status_change_ticket(mu_status_get_ticket(arena, &status->tickets,
                                                        &status->tickets_count,
                                                        id),
                                   verb, snapshot->now_ms)
@@ -377,7 +377,7 @@ mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 {
     const struct mu_status_resource *agent = &failure->agent;
     struct mu_status_node *where;
-    struct mu_snapshot *next = copy(arena, snapshot, node, &where);
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
     struct mu_status_resource *resources = mu_arena_new(
         arena, struct mu_status_resource, (size_t)where->resources_count + 1);
     uint32_t at = 0;

@@ -54,7 +54,7 @@ const struct mu_snapshot *mu_inject_node_mark(struct mu_arena *arena,
 /* The histories with failures (all of them if 'is_all') and the fail counts of
  * the resource at index 'resource' (MU_CONFIG_NONE: of all) were forgotten on
  * 'node'. */
-struct mu_snapshot *mu_inject_forgotten(struct mu_arena *arena,
+struct mu_snapshot *mu_inject_cleanup(struct mu_arena *arena,
                                         const struct mu_snapshot *snapshot,
                                         uint32_t node, uint32_t resource,
                                         bool is_all);

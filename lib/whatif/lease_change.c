@@ -20,7 +20,7 @@ has_same_terms(const struct mu_leases *a, const struct mu_leases *b)
 }
 
 static const char *
-price_describe(const struct mu_leases *leases, struct mu_arena *arena)
+reset_risk_describe(const struct mu_leases *leases, struct mu_arena *arena)
 {
     int64_t outage_ms = leases->policy.outage_ms;
     int64_t wait_ms = mu_guard_wait_ms(outage_ms);
@@ -63,7 +63,7 @@ mu_lease_change_describe(const struct mu_leases *before, const struct mu_leases 
                         before ? "each node would be disarmed and armed again, and could not be "
                                  "fenced by lease in between"
                                : "each node with a working watchdog would be armed",
-                        price_describe(after, arena));
+                        reset_risk_describe(after, arena));
 }
 
 const char *

@@ -215,7 +215,7 @@ struct reach {
 
 /* Returns what both nodes reach; they can be the same node. */
 static struct reach
-reach_of(const struct mu_leases *leases, uint32_t node, uint32_t other)
+reachable_voters(const struct mu_leases *leases, uint32_t node, uint32_t other)
 {
     const struct mu_status *status = leases->snapshot->status;
     const struct mu_absences first = leases->nodes[node].missing;
@@ -245,7 +245,7 @@ reach_of(const struct mu_leases *leases, uint32_t node, uint32_t other)
 }
 
 static bool
-is_enough(const struct mu_guard_terms *terms, const struct reach *reach)
+can_grant_lease(const struct mu_guard_terms *terms, const struct reach *reach)
 {
     return mu_guard_is_majority(terms, reach->voters) ||
            (terms->disks_count > 0 && reach->disks_count >= mu_guard_disks_to_grant(terms));
@@ -254,17 +254,17 @@ is_enough(const struct mu_guard_terms *terms, const struct reach *reach)
 bool
 mu_leases_is_granted(const struct mu_leases *leases, uint32_t node)
 {
-    const struct reach reach = reach_of(leases, node, node);
+    const struct reach reach = reachable_voters(leases, node, node);
 
-    return is_enough(leases->terms, &reach);
+    return can_grant_lease(leases->terms, &reach);
 }
 
 /* The conditions are those of guard/revoker.c. */
 static const char *
 prover_explain(const struct mu_leases *leases, uint32_t prover, uint32_t target)
 {
-    struct reach shared = reach_of(leases, prover, target);
-    struct reach own = reach_of(leases, prover, prover);
+    struct reach shared = reachable_voters(leases, prover, target);
+    struct reach own = reachable_voters(leases, prover, prover);
 
     shared.voters[leases->nodes[target].voter] = false;
     own.voters[leases->nodes[target].voter] = false;
@@ -276,7 +276,7 @@ prover_explain(const struct mu_leases *leases, uint32_t prover, uint32_t target)
         return "too few SBD disks are left to confirm that its lease has expired";
     }
     if (leases->nodes[prover].status.state == MU_LEASE_LAPSED ||
-        (leases->nodes[prover].is_bound && !is_enough(leases->terms, &own))) {
+        (leases->nodes[prover].is_bound && !can_grant_lease(leases->terms, &own))) {
         return "no other node would keep its own lease";
     }
     return NULL;
@@ -339,7 +339,7 @@ mu_leases_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena
 }
 
 bool
-mu_leases_is_alone(const struct mu_leases *leases, uint32_t node)
+mu_leases_is_last_voter(const struct mu_leases *leases, uint32_t node)
 {
     const struct mu_status *status = leases->snapshot->status;
 

@@ -72,7 +72,7 @@ const char *mu_leases_explain(const struct mu_leases *leases, uint32_t node,
 
 /* Tells whether all other voting nodes are known to be down. Nothing can fence such a node, so
  * it is disarmed on purpose. */
-bool mu_leases_is_alone(const struct mu_leases *leases, uint32_t node);
+bool mu_leases_is_last_voter(const struct mu_leases *leases, uint32_t node);
 
 /* A voter or a disk from which members get no grant, at all or on one link. The strings are not
  * null, but for 'node'. */

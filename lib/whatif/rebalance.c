@@ -10,7 +10,7 @@
 #include "whatif/downtime.h"
 
 static bool
-is_well(const struct mu_plan *plan, uint32_t node)
+is_node_available(const struct mu_plan *plan, uint32_t node)
 {
     const struct mu_plan_node *one = &plan->nodes_before[node];
 
@@ -89,75 +89,75 @@ cost_of(const struct mu_why *why, const struct mu_downtimes *downtimes,
     return "it is restarted";
 }
 
-struct mu_shifts
+struct mu_rebalances
 mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                   const struct mu_plan *plan)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_why why = {arena, snapshot, plan};
-    struct mu_shifts shifts = {0};
+    struct mu_rebalances rebalances = {0};
     const struct mu_downtimes *downtimes = NULL;
     MU_VEC(struct mu_rebalance) list = {0};
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *place = &plan->before[i];
-        struct mu_rebalance shift = {.from = place->node};
+        struct mu_rebalance rebalance = {.from = place->node};
 
         if (place->node == MU_PLAN_NONE || place->primitive == MU_PLAN_NONE ||
             place->role < MU_ROLE_STARTED || place->is_failed ||
-            !is_well(plan, place->node) ||
+            !is_node_available(plan, place->node) ||
             config->resources[place->primitive].agent_class == MU_AGENT_FENCE ||
             config->resources[place->primitive].remote_node != MU_CONFIG_NONE) {
             continue;
         }
-        shift.to = next_of(plan, place);
-        if (shift.to == MU_PLAN_NONE) {
+        rebalance.to = next_of(plan, place);
+        if (rebalance.to == MU_PLAN_NONE) {
             continue;
         }
-        shift.stickiness =
-            stickiness_of(&why, place->index, shift.from, shift.to);
-        if (shift.stickiness == 0) {
+        rebalance.stickiness =
+            stickiness_of(&why, place->index, rebalance.from, rebalance.to);
+        if (rebalance.stickiness == 0) {
             continue;
         }
         if (!downtimes) {
             downtimes = mu_downtime_make(arena, snapshot, plan);
         }
-        shift.instance = plan->instances[place->index].id;
-        shift.service = service_of(plan, place->index);
-        shift.cost = cost_of(&why, downtimes, shift.instance);
-        if (shift.stickiness > shifts.stickiness) {
-            shifts.stickiness = shift.stickiness;
+        rebalance.instance = plan->instances[place->index].id;
+        rebalance.service = service_of(plan, place->index);
+        rebalance.cost = cost_of(&why, downtimes, rebalance.instance);
+        if (rebalance.stickiness > rebalances.stickiness) {
+            rebalances.stickiness = rebalance.stickiness;
         }
-        shifts.services_count +=
+        rebalances.services_count +=
             list.count == 0 ||
-            strcmp(list.items[list.count - 1].service, shift.service) != 0;
-        *mu_vec_add(arena, &list) = shift;
+            strcmp(list.items[list.count - 1].service, rebalance.service) != 0;
+        *mu_vec_add(arena, &list) = rebalance;
     }
-    shifts.items = list.items;
-    shifts.count = (uint32_t)list.count;
-    return shifts;
+    rebalances.items = list.items;
+    rebalances.count = (uint32_t)list.count;
+    return rebalances;
 }
 
 enum { NAMES_MAX = 4 };
 
 const char *
-mu_rebalance_names(struct mu_arena *arena, const struct mu_shifts *shifts)
+mu_rebalance_names(struct mu_arena *arena, const struct mu_rebalances *rebalances)
 {
     struct mu_text_buffer text;
     const char *last = "";
     uint32_t named = 0;
 
     mu_text_buffer_init(&text, arena);
-    for (uint32_t i = 0; i < shifts->count && named < NAMES_MAX; i++) {
-        if (strcmp(shifts->items[i].service, last) != 0) {
-            last = shifts->items[i].service;
+    for (uint32_t i = 0; i < rebalances->count && named < NAMES_MAX; i++) {
+        if (strcmp(rebalances->items[i].service, last) != 0) {
+            last = rebalances->items[i].service;
             mu_text_buffer_add(&text, "%s%s", named > 0 ? ", " : "", last);
             named++;
         }
     }
-    if (shifts->services_count > named) {
+    if (rebalances->services_count > named) {
         mu_text_buffer_add(&text, " and %u more",
-                           shifts->services_count - named);
+                           rebalances->services_count - named);
     }
     return text.data;
 }

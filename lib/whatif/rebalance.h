@@ -22,7 +22,7 @@ struct mu_rebalance {
     const char *cost;   /* For people: "web: down for 2.3 s (n1 to n2)". */
 };
 
-struct mu_shifts {
+struct mu_rebalances {
     const struct mu_rebalance *items; /* In the order of the configuration. */
     uint32_t count;
     uint32_t services_count; /* Of them, whatever the number of parts. */
@@ -30,13 +30,13 @@ struct mu_shifts {
 };
 
 /* Lists the shifts of 'plan', made by mu_annotate_plan() for 'snapshot'. */
-struct mu_shifts mu_rebalance_list(struct mu_arena *arena,
+struct mu_rebalances mu_rebalance_list(struct mu_arena *arena,
                                    const struct mu_snapshot *snapshot,
                                    const struct mu_plan *plan);
 
 /* Returns the services for people: "db, web and 3 more". */
 const char *mu_rebalance_names(struct mu_arena *arena,
-                               const struct mu_shifts *shifts);
+                               const struct mu_rebalances *rebalances);
 
 /* Returns what keeps them: a command. */
 const char *mu_rebalance_remedy(struct mu_arena *arena, int32_t stickiness);

@@ -7,7 +7,7 @@
 
 /* A fence device is no work. */
 static bool
-is_holding(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t node)
+runs_resources(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t node)
 {
     const struct mu_config *config = leases->snapshot->config;
 
@@ -21,7 +21,7 @@ static bool
 can_reset(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t node)
 {
     return leases->nodes[node].is_member && leases->nodes[node].is_bound &&
-           is_holding(leases, plan, node);
+           runs_resources(leases, plan, node);
 }
 
 static struct mu_resets

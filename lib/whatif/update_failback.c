@@ -127,7 +127,7 @@ mu_update_failback_find_obstacle(struct mu_arena *arena, const struct mu_update_
 }
 
 const char *
-mu_update_failback_describe_rest(const struct mu_update_replicas *now, const char *name,
+mu_update_failback_describe_remaining(const struct mu_update_replicas *now, const char *name,
                                  const struct mu_update_services *returns)
 {
     const uint32_t node = mu_status_find_node(now->snapshot->status, name);

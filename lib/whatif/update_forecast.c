@@ -83,7 +83,7 @@ services_list(struct simulation *simulation)
     for (uint32_t i = 0; i < now.plan->before_count; i++) {
         const struct mu_plan_placement *place = &now.plan->before[i];
         const char *name = service_name(now.snapshot->config, place->primitive);
-        bool is_replica = mu_update_replica_test(&now, place);
+        bool is_replica = mu_update_replica_is_replica(&now, place);
         const char *warning = is_replica ? mu_update_replica_warning(&now, place) : NULL;
 
         if (name && place->role >= (is_replica ? MU_ROLE_PROMOTED : MU_ROLE_STARTED) &&
@@ -225,7 +225,7 @@ moves_record(struct simulation *simulation, struct mu_update_forecast_step *step
 
 /* Runs plans until one is empty, and records their moves in 'step' unless that is null. */
 static void
-settle(struct simulation *simulation, struct mu_update_forecast_step *step, bool is_return)
+run_until_idle(struct simulation *simulation, struct mu_update_forecast_step *step, bool is_return)
 {
     struct mu_arena *scratch = &simulation->scratch;
 
@@ -305,7 +305,7 @@ failback_run(struct simulation *simulation, struct mu_update_forecast_step *step
     batch.snapshot = simulation->snapshot;
     if (batch.has_failback && !mu_update_failback_find_obstacle(scratch, &batch, returns)) {
         simulation->snapshot = mu_update_failback_inject(scratch, &batch, returns, true);
-        settle(simulation, step, true);
+        run_until_idle(simulation, step, true);
         batch.snapshot = simulation->snapshot;
         simulation->snapshot = mu_update_failback_inject(scratch, &batch, returns, false);
     }
@@ -325,16 +325,16 @@ step_run(struct simulation *simulation, struct mu_update_forecast_step *step,
     simulation->snapshot = mu_update_replica_inject_drain(
         &now, mu_inject_node_mark(scratch, now.snapshot, batch.nodes, batch.nodes_count,
                                   MU_UPDATE_MARK_DRAINED));
-    settle(simulation, step, false);
+    run_until_idle(simulation, step, false);
     for (uint32_t i = 0; i < batch.nodes_count; i++) {
         const uint32_t node = mu_status_find_node(now.snapshot->status, batch.nodes[i]);
 
         simulation->snapshot =
-            mu_inject_forgotten(scratch, simulation->snapshot, node, MU_CONFIG_NONE, false);
+            mu_inject_cleanup(scratch, simulation->snapshot, node, MU_CONFIG_NONE, false);
     }
     simulation->snapshot = mu_inject_node_mark(scratch, simulation->snapshot, batch.nodes,
                                                batch.nodes_count, MU_UPDATE_MARK_DONE);
-    settle(simulation, step, true);
+    run_until_idle(simulation, step, true);
     failback_run(simulation, step, batch);
     scratch_compact(simulation);
 }
@@ -398,7 +398,7 @@ mu_update_forecast_make(struct mu_arena *arena, const struct mu_update_plan_inpu
 
     mu_arena_init(&simulation.scratch, arena->size_max);
     durations_assume(&simulation);
-    settle(&simulation, NULL, false);
+    run_until_idle(&simulation, NULL, false);
     services_list(&simulation);
     simulation.snapshot =
         mu_inject_node_mark(&simulation.scratch, simulation.snapshot, input->nodes,
@@ -407,7 +407,7 @@ mu_update_forecast_make(struct mu_arena *arena, const struct mu_update_plan_inpu
     if (!forecast->obstacle) {
         simulation.snapshot = mu_inject_node_mark(&simulation.scratch, simulation.snapshot,
                                                   input->nodes, input->nodes_count, NULL);
-        settle(&simulation, &forecast->end, true);
+        run_until_idle(&simulation, &forecast->end, true);
         failbacks_warn(arena, forecast);
     }
     mu_arena_done(&simulation.scratch);

@@ -92,7 +92,7 @@ candidate_weigh(const struct planning *planning, struct candidate *candidate,
                 const struct mu_plan_placement *place)
 {
     candidate->weight += weight_of(planning->now.snapshot->config, place);
-    if (mu_update_replica_test(&planning->now, place)) {
+    if (mu_update_replica_is_replica(&planning->now, place)) {
         int32_t score = mu_update_replica_score(&planning->now, place);
 
         candidate->has_replica = true;
@@ -167,7 +167,7 @@ detours_weigh(const struct planning *planning, const struct candidate *candidate
 
 /* Tells whether candidate 'index' exists and may go as early as the first. */
 static bool
-is_peer(const struct planning *planning, uint32_t index)
+has_same_rank(const struct planning *planning, uint32_t index)
 {
     const struct candidate *all = planning->candidates;
 
@@ -189,9 +189,9 @@ static void
 member_choose(const struct planning *planning)
 {
     struct candidate *all = planning->candidates;
-    int64_t least = all[0].weight > 0 && is_peer(planning, 1) ? detours_weigh(planning, all) : 0;
+    int64_t least = all[0].weight > 0 && has_same_rank(planning, 1) ? detours_weigh(planning, all) : 0;
 
-    for (uint32_t i = 1; least > 0 && i < TRIALS_MAX && is_peer(planning, i); i++) {
+    for (uint32_t i = 1; least > 0 && i < TRIALS_MAX && has_same_rank(planning, i); i++) {
         int64_t weight = detours_weigh(planning, &all[i]);
 
         if (weight < least) {
@@ -214,7 +214,7 @@ replicas_take(const struct planning *planning, const struct candidate *candidate
             if (place->node == MU_PLAN_NONE ||
                 (place->node != candidate->node &&
                  mu_update_replica_host(&planning->now, place->node) != candidate->node) ||
-                !mu_update_replica_test(&planning->now, place)) {
+                !mu_update_replica_is_replica(&planning->now, place)) {
                 continue;
             }
             if (pass == 0 && is_taken[place->primitive]) {
@@ -235,7 +235,7 @@ batch_choose(const struct planning *planning)
         mu_arena_new(planning->arena, bool, planning->now.snapshot->config->resources_count + 1);
     uint32_t count = 0;
 
-    for (uint32_t i = 0; is_peer(planning, i) && (i == 0 || count < planning->input->batch_size);
+    for (uint32_t i = 0; has_same_rank(planning, i) && (i == 0 || count < planning->input->batch_size);
          i++) {
         if (replicas_take(planning, &planning->candidates[i], is_taken)) {
             candidates_swap(&planning->candidates[count++], &planning->candidates[i]);
@@ -353,7 +353,7 @@ lag_obstacle(const struct planning *planning, uint32_t count)
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
         const struct candidate *one = candidate_of(planning, count, &places[i]);
 
-        if (!one || !mu_update_replica_test(now, &places[i])) {
+        if (!one || !mu_update_replica_is_replica(now, &places[i])) {
             continue;
         }
         if (mu_update_replica_lacks_primary(now, &places[i])) {
@@ -543,7 +543,7 @@ mu_update_plan_next(struct mu_arena *arena, const struct mu_update_plan_input *i
 
 /* Tells whether an administrator has removed or stopped 'primitive'. */
 static bool
-is_unwanted(const struct mu_plan *plan, uint32_t primitive)
+is_removed_or_disabled(const struct mu_plan *plan, uint32_t primitive)
 {
     for (uint32_t i = 0; primitive != MU_CONFIG_NONE && i < plan->before_count; i++) {
         if (plan->before[i].primitive == primitive && !plan->before[i].is_disabled) {
@@ -567,7 +567,7 @@ service_check(const struct planning *planning, const struct mu_update_service *s
         is_done &= plan->actions[i].primitive != primitive ||
                    plan->actions[i].task != (is_promoted ? MU_TASK_PROMOTE : MU_TASK_START);
     }
-    if (is_done || is_unwanted(plan, primitive)) {
+    if (is_done || is_removed_or_disabled(plan, primitive)) {
         return (struct mu_update_plan_check){MU_UPDATE_PLAN_READY, NULL};
     }
     if (planning->audit->tally.running[primitive] == 0) {
@@ -607,7 +607,7 @@ sync_obstacle(const struct mu_update_replicas *now)
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
         const struct mu_plan_placement *place = &now->plan->before[i];
 
-        if (mu_update_replica_test(now, place) && mu_update_replica_awaits_sync(now, place)) {
+        if (mu_update_replica_is_replica(now, place) && mu_update_replica_awaits_sync(now, place)) {
             return mu_text_make(now->arena, "resource \"%s\" has no synchronous standby yet",
                                 place->resource);
         }

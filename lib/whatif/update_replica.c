@@ -17,7 +17,7 @@ enum {
 };
 
 bool
-mu_update_replica_test(const struct mu_update_replicas *replicas,
+mu_update_replica_is_replica(const struct mu_update_replicas *replicas,
                        const struct mu_plan_placement *place)
 {
     return place->node != MU_PLAN_NONE && place->primitive != MU_CONFIG_NONE &&
@@ -119,7 +119,7 @@ const char *
 mu_update_replica_describe_lag(const struct mu_update_replicas *now,
                                const struct mu_plan_placement *place)
 {
-    const char *lag = mu_update_replica_test(now, place) ? mu_update_replica_lag(now, place) : NULL;
+    const char *lag = mu_update_replica_is_replica(now, place) ? mu_update_replica_lag(now, place) : NULL;
 
     return lag ? mu_text_make(now->arena, "resource \"%s\" on node \"%s\" has not caught up: %s",
                               place->resource, now->snapshot->status->nodes[place->node].name, lag)
@@ -170,7 +170,7 @@ mu_update_replica_awaits_sync(const struct mu_update_replicas *replicas,
         const struct mu_plan_placement *other = &replicas->plan->before[i];
 
         if (other->primitive == place->primitive && other->role != MU_ROLE_PROMOTED &&
-            mu_update_replica_test(replicas, other) &&
+            mu_update_replica_is_replica(replicas, other) &&
             mu_update_replica_score(replicas, other) > 0) {
             return false;
         }
@@ -325,14 +325,14 @@ mu_update_replica_inject_drain(const struct mu_update_replicas *replicas,
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *pair[2] = {&plan->before[i]};
 
-        if (!mu_update_replica_test(replicas, pair[0]) || !is_drained(replicas, drained, pair[0]) ||
+        if (!mu_update_replica_is_replica(replicas, pair[0]) || !is_drained(replicas, drained, pair[0]) ||
             !passes_score_on(replicas, pair[0])) {
             continue;
         }
         for (uint32_t k = 0; k < plan->before_count; k++) {
             pair[1] = &plan->before[k];
             if (pair[1]->primitive == pair[0]->primitive && pair[1]->role != MU_ROLE_PROMOTED &&
-                mu_update_replica_test(replicas, pair[1]) &&
+                mu_update_replica_is_replica(replicas, pair[1]) &&
                 !is_drained(replicas, drained, pair[1]) &&
                 !mu_update_replica_lag(replicas, pair[1])) {
                 drained = attributes_swap(replicas, drained, pair);

@@ -18,7 +18,7 @@ struct mu_update_replicas {
 };
 
 /* Tells whether 'place' is a replica, promoted or not. */
-bool mu_update_replica_test(const struct mu_update_replicas *replicas,
+bool mu_update_replica_is_replica(const struct mu_update_replicas *replicas,
                             const struct mu_plan_placement *place);
 
 /* Returns the node whose machine runs 'node': the host of a guest, otherwise 'node' itself. */

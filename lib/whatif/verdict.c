@@ -182,7 +182,7 @@ nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
 }
 
 static const char *
-proviso_of(const struct mu_audit *audit)
+caveat_text(const struct mu_audit *audit)
 {
     if (!audit->snapshot->config->options.fencing_enabled) {
         return ", but not a network split";
@@ -225,7 +225,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
               : mu_text_make(arena, "tolerates %u node failure%s%s",
                              verdict->tolerates,
                              verdict->tolerates == 1 ? "" : "s",
-                             proviso_of(audit));
+                             caveat_text(audit));
     if (!cause && audit->remotes.skipped > 0) {
         verdict->text = mu_text_make(arena, "%s (simulated for %u of %u busy remote nodes)",
                                      verdict->text, audit->remotes.tried,

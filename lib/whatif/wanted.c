@@ -66,7 +66,7 @@ is_withdrawn(const struct wanted *wanted, struct side side)
 }
 
 static void
-depend(struct wanted *wanted, struct side dependent, struct side primary)
+dependency_propagate(struct wanted *wanted, struct side dependent, struct side primary)
 {
     if (dependent.resource != MU_CONFIG_NONE &&
         primary.resource != MU_CONFIG_NONE && is_withdrawn(wanted, primary)) {
@@ -81,7 +81,7 @@ is_promote(const char *action)
 }
 
 static bool
-is_upward(const char *action)
+is_start_or_promote(const char *action)
 {
     return !action || strcmp(action, "start") == 0 || is_promote(action);
 }
@@ -121,7 +121,7 @@ sets_follow(struct wanted *wanted, const struct mu_config_set *sets,
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t k = 1;
              sets[i].is_sequential && k < sets[i].resources_count; k++) {
-            depend(wanted, set_side(&sets[i], k), set_side(&sets[i], k - 1));
+            dependency_propagate(wanted, set_side(&sets[i], k), set_side(&sets[i], k - 1));
         }
         if (i > 0) {
             set_depend(wanted, &sets[is_order ? i : i - 1],
@@ -139,7 +139,7 @@ dependencies_follow(struct wanted *wanted)
         const struct mu_config_resource *one = &config->resources[i];
 
         for (uint32_t k = 1; k < one->children_count; k++) {
-            depend(wanted, (struct side){one->first_child + k, false},
+            dependency_propagate(wanted, (struct side){one->first_child + k, false},
                    (struct side){one->first_child + k - 1, false});
         }
     }
@@ -147,7 +147,7 @@ dependencies_follow(struct wanted *wanted)
         const struct mu_config_colocation *one = &config->colocations[i];
 
         if (one->score >= MU_SCORE_INFINITY) {
-            depend(wanted,
+            dependency_propagate(wanted,
                    (struct side){one->dependent,
                                  one->dependent_role == MU_ROLE_PROMOTED},
                    (struct side){one->primary,
@@ -160,9 +160,9 @@ dependencies_follow(struct wanted *wanted)
         const char *then =
             one->then_action ? one->then_action : one->first_action;
 
-        if (one->kind == MU_ORDER_MANDATORY && is_upward(one->first_action) &&
-            is_upward(then)) {
-            depend(wanted, (struct side){one->then, is_promote(then)},
+        if (one->kind == MU_ORDER_MANDATORY && is_start_or_promote(one->first_action) &&
+            is_start_or_promote(then)) {
+            dependency_propagate(wanted, (struct side){one->then, is_promote(then)},
                    (struct side){one->first, is_promote(one->first_action)});
             sets_follow(wanted, one->sets, one->sets_count, true);
         }

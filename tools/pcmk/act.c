@@ -7,28 +7,28 @@
 #include "tools/common/client/live.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/muster/commands.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 enum { WAIT_MS = 3600000 };
 
 /* The tool's own limit is for one answer of the daemon. */
 static int64_t
-wait_limit_ms(const struct mu_pcmk_look *look)
+wait_limit_ms(const struct mu_pcmk_context *ctx)
 {
-    return look->call->timeout_ms > 0 ? look->call->timeout_ms
+    return ctx->call->timeout_ms > 0 ? ctx->call->timeout_ms
                                       : (int64_t)WAIT_MS;
 }
 
 /* Lists the actions that remain. Returns an exit code: a timeout if there are
  * any. */
 static int
-pending_print(const struct mu_pcmk_look *look)
+pending_print(const struct mu_pcmk_context *ctx)
 {
     const struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
     bool is_busy = false;
-    int code = mu_pcmk_exit_of(mu_snapshot_plan(look->tool, &snapshot, &plan));
+    int code = mu_pcmk_exit_of(mu_snapshot_plan(ctx->tool, &snapshot, &plan));
 
     for (uint32_t i = 0; !code && i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
@@ -37,11 +37,11 @@ pending_print(const struct mu_pcmk_look *look)
             continue;
         }
         if (!is_busy) {
-            mu_pcmk_look_info(look, "Pending actions:");
+            mu_pcmk_context_info(ctx, "Pending actions:");
         }
         is_busy = true;
-        mu_pcmk_look_info(
-            look, "\tAction %" PRIu32 ": %s_%s_%" PRId64 "\ton %s", i,
+        mu_pcmk_context_info(
+            ctx, "\tAction %" PRIu32 ": %s_%s_%" PRId64 "\ton %s", i,
             action->op.resource, mu_plan_task_name(action->task),
             action->op.interval_ms, snapshot->status->nodes[action->node].name);
     }
@@ -49,53 +49,53 @@ pending_print(const struct mu_pcmk_look *look)
 }
 
 static int
-idle_await(const struct mu_pcmk_look *look, int64_t end_ms)
+idle_await(const struct mu_pcmk_context *ctx, int64_t end_ms)
 {
-    int64_t answer_ms = look->tool->timeout_ms;
+    int64_t answer_ms = ctx->tool->timeout_ms;
     int64_t left_ms = end_ms - mu_tool_now_ms();
     bool is_idle = false;
     int code;
 
-    look->tool->timeout_ms = left_ms > 0 ? left_ms : 1;
-    code = mu_pcmk_exit_of(mu_client_wait_idle(look->tool, &is_idle));
-    look->tool->timeout_ms = answer_ms;
+    ctx->tool->timeout_ms = left_ms > 0 ? left_ms : 1;
+    code = mu_pcmk_exit_of(mu_client_wait_idle(ctx->tool, &is_idle));
+    ctx->tool->timeout_ms = answer_ms;
     if (code || is_idle) {
         return code;
     }
-    (void)pending_print(look);
+    (void)pending_print(ctx);
     return MU_PCMK_TIMEOUT;
 }
 
 /* Nothing carries out the actions of a file, so its answer is known at once. */
 int
-mu_pcmk_act_wait(struct mu_pcmk_look *look)
+mu_pcmk_act_wait(struct mu_pcmk_context *ctx)
 {
-    return look->tool->file
-               ? pending_print(look)
-               : idle_await(look, mu_tool_now_ms() + wait_limit_ms(look));
+    return ctx->tool->file
+               ? pending_print(ctx)
+               : idle_await(ctx, mu_tool_now_ms() + wait_limit_ms(ctx));
 }
 
 static int
-running_check(struct mu_pcmk_look *look, const struct mu_tree_item *clone)
+running_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
 {
-    struct mu_pcmk_look now = *look;
+    struct mu_pcmk_context now = *ctx;
     const struct mu_tree_item *item;
     json_t *answer = NULL;
     int code =
-        mu_pcmk_exit_of(mu_classic_run_read(look->tool, &now.classic, &answer));
+        mu_pcmk_exit_of(mu_classic_run_read(ctx->tool, &now.classic, &answer));
 
     if (code) {
         return code;
     }
     now.status = now.classic.snapshot->status;
-    now.node = mu_pcmk_look_find_node(&now, look->call->node);
-    item = mu_pcmk_look_find(&now, clone->name, true);
-    if (!item || !mu_pcmk_look_is_on(item, now.node)) {
+    now.node = mu_pcmk_context_find_node(&now, ctx->call->node);
+    item = mu_pcmk_context_find(&now, clone->name, true);
+    if (!item || !mu_pcmk_is_active_on(item, now.node)) {
         code =
-            mu_pcmk_look_fail(look, MU_PCMK_ERROR,
+            mu_pcmk_context_fail(ctx, MU_PCMK_ERROR,
                               "%s did not start again on %s; run \"muster why "
                               "%s\"",
-                              clone->name, look->call->node, clone->name);
+                              clone->name, ctx->call->node, clone->name);
     }
     json_decref(answer);
     return code;
@@ -103,55 +103,55 @@ running_check(struct mu_pcmk_look *look, const struct mu_tree_item *clone)
 
 /* The ban expires by itself in case this process is killed. */
 static int
-instance_restart(struct mu_pcmk_look *look, const struct mu_tree_item *clone,
+instance_restart(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone,
                  int64_t end_ms)
 {
     int code =
-        mu_pcmk_move_suspend(look, clone->name, wait_limit_ms(look) + 1000);
+        mu_pcmk_move_suspend(ctx, clone->name, wait_limit_ms(ctx) + 1000);
     int stopped;
 
     if (code) {
         return code;
     }
-    stopped = idle_await(look, end_ms);
-    code = mu_pcmk_move_suspend(look, clone->name, 0);
+    stopped = idle_await(ctx, end_ms);
+    code = mu_pcmk_move_suspend(ctx, clone->name, 0);
     code = stopped ? stopped : code;
-    code = code ? code : idle_await(look, end_ms);
-    return code ? code : running_check(look, clone);
+    code = code ? code : idle_await(ctx, end_ms);
+    return code ? code : running_check(ctx, clone);
 }
 
 int
-mu_pcmk_act_restart(struct mu_pcmk_look *look)
+mu_pcmk_act_restart(struct mu_pcmk_context *ctx)
 {
-    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
+    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
     bool is_cloned = top->kind == MU_RESOURCE_CLONE;
-    bool has_node = look->node != MU_CONFIG_NONE;
-    char *ids[] = {mu_arena_strdup(look->arena, look->call->resource), NULL};
-    int64_t end_ms = mu_tool_now_ms() + wait_limit_ms(look);
+    bool has_node = ctx->node != MU_CONFIG_NONE;
+    char *ids[] = {mu_arena_strdup(ctx->arena, ctx->call->resource), NULL};
+    int64_t end_ms = mu_tool_now_ms() + wait_limit_ms(ctx);
     int code;
 
-    if (!mu_pcmk_look_is_on(is_cloned ? top : look->item, look->node)) {
+    if (!mu_pcmk_is_active_on(is_cloned ? top : ctx->item, ctx->node)) {
         mu_pcmk_result_complain(
-            look->tool, "%s is not running %s%s and so cannot be restarted",
-            look->item->name, has_node ? "on " : "anywhere",
-            has_node ? mu_pcmk_look_node(look, look->node) : "");
+            ctx->tool, "%s is not running %s%s and so cannot be restarted",
+            ctx->item->name, has_node ? "on " : "anywhere",
+            has_node ? mu_pcmk_context_node_name(ctx, ctx->node) : "");
         return MU_PCMK_NOT_THERE;
     }
-    if (look->tool->file) {
-        return mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+    if (ctx->tool->file) {
+        return mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
                                  "--restart requires a cluster; unset CIB_file "
                                  "and CIB_shadow");
     }
     if (is_cloned && has_node) {
-        return top->is_managed ? instance_restart(look, top, end_ms)
-                               : mu_pcmk_look_fail(
-                                     look, MU_PCMK_ERROR,
+        return top->is_managed ? instance_restart(ctx, top, end_ms)
+                               : mu_pcmk_context_fail(
+                                     ctx, MU_PCMK_ERROR,
                                      "%s is not managed; run \"muster resource "
                                      "manage %s\" first",
                                      top->name, top->name);
     }
-    look->tool->timeout_ms = wait_limit_ms(look);
-    code = mu_pcmk_exit_of(mu_muster_restart_run(look->tool, 1, ids));
+    ctx->tool->timeout_ms = wait_limit_ms(ctx);
+    code = mu_pcmk_exit_of(mu_muster_restart_run(ctx->tool, 1, ids));
     return code == MU_PCMK_ERROR && mu_tool_now_ms() >= end_ms ? MU_PCMK_TIMEOUT
                                                                : code;
 }

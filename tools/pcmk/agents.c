@@ -16,10 +16,10 @@
 #include "tools/common/cli/capture.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
-enum { FENCER_ERROR = -201, SAID_SIZE_MAX = 1 << 20 };
+enum { FENCER_ERROR = -201, OUTPUT_SIZE_MAX = 1 << 20 };
 
 #define RUNNING_SYSTEMD "/run/systemd/system"
 
@@ -206,17 +206,17 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
     bool is_ocf = strncmp(name, "ocf:", 4) == 0;
     bool is_name = colon && mu_agents_parse(&tool->arena, name, &agent) &&
                    is_ocf == (strchr(colon + 1, ':') != NULL);
-    const char *said = NULL;
+    const char *agent_output = NULL;
     size_t size;
     char *xml;
 
     if (is_name && !is_ocf && strcmp(agent.class_name, "stonith") != 0) {
-        said = plain_describe(tool, &agent);
+        agent_output = plain_describe(tool, &agent);
     } else if (is_name && mu_agents_metadata(&tool->arena, &agent, &xml, &size,
                                              &err) == 0) {
-        said = is_ocf ? xml : device_describe(tool, xml, size);
+        agent_output = is_ocf ? xml : device_describe(tool, xml, size);
     }
-    if (!said) {
+    if (!agent_output) {
         *ret_problem = mu_text_make(
             &tool->arena,
             is_name ? "Metadata query for %s failed: No such device or address"
@@ -226,9 +226,9 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
     }
     if (!mu_pcmk_result_wants_xml()) {
         /* As it is: it may be in any encoding. */
-        return fputs(said, stdout) < 0 ? MU_PCMK_ERROR : MU_PCMK_OK;
+        return fputs(agent_output, stdout) < 0 ? MU_PCMK_ERROR : MU_PCMK_OK;
     }
-    mu_output_xml(mu_pcmk_xml_cdata(&tool->arena, 1, "metadata", said));
+    mu_output_xml(mu_pcmk_xml_cdata(&tool->arena, 1, "metadata", agent_output));
     return MU_PCMK_OK;
 }
 
@@ -303,7 +303,7 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
     }
     error = mu_capture_run(&tool->arena,
                            &(struct mu_capture){.timeout_ms = timeout_ms,
-                                                .size_max = SAID_SIZE_MAX,
+                                                .size_max = OUTPUT_SIZE_MAX,
                                                 .is_truncated = true,
                                                 .input = input,
                                                 .ret_errors = &errors,

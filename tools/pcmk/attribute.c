@@ -93,7 +93,7 @@ fail(const struct call *call, int code, const char *message)
 }
 
 static int
-unmapped(const struct call *call)
+fail_unknown_node(const struct call *call)
 {
     return fail(call, MU_PCMK_NOT_THERE,
                 mu_text_make(&call->tool->arena,
@@ -101,7 +101,7 @@ unmapped(const struct call *call)
 }
 
 static int
-missing(const struct call *call)
+fail_not_found(const struct call *call)
 {
     return fail(call, MU_PCMK_NOT_THERE, FAILED "No such device or address");
 }
@@ -169,7 +169,7 @@ query(const struct work *work)
                     call->fallback, call->node);
         return MU_PCMK_OK;
     }
-    return is_found || count == 1 ? MU_PCMK_OK : missing(call);
+    return is_found || count == 1 ? MU_PCMK_OK : fail_not_found(call);
 }
 
 /* Lists the selected pairs if there are several. */
@@ -304,7 +304,7 @@ change_matching(struct work *work)
     MU_XML_AUTO struct mu_doc *doc = mu_doc_copy(work->edit->doc);
     const struct mu_doc_element *pair = mu_pcmk_pairs_next(&all, doc, NULL);
     int code = pair || work->nodes || call->command == 'D' ? MU_PCMK_OK
-                                                           : missing(call);
+                                                           : fail_not_found(call);
 
     for (; pair && !code; pair = mu_pcmk_pairs_next(&all, doc, pair)) {
         if (is_matching(call, pair)) {
@@ -351,14 +351,14 @@ call_check(const struct call *call)
 }
 
 static int
-work_do(struct work *work)
+command_execute(struct work *work)
 {
     const struct call *call = work->call;
     int code;
 
     if (needs_node(call) &&
         !mu_pcmk_pairs_select_node(&work->pairs, work->edit->doc, call->node)) {
-        return unmapped(call);
+        return fail_unknown_node(call);
     }
     code = call_check(call);
     if (code) {
@@ -384,7 +384,7 @@ attempt(struct mu_cib_edit *edit, void *context)
                           .pairs = call->pairs,
                           .edit = edit,
                           .set = call->pairs.set};
-    work->code = work_do(work);
+    work->code = command_execute(work);
     return work->code ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
 
@@ -397,7 +397,7 @@ open_fail(const struct call *call, int code)
         return mu_pcmk_exit_of(code);
     }
     if (code == MU_CIB_FILE_DENIED && needs_node(call)) {
-        return unmapped(call);
+        return fail_unknown_node(call);
     }
     return fail(call, mu_pcmk_exit_of(code),
                 mu_text_make(&call->tool->arena, "%s%s",
@@ -449,7 +449,7 @@ run_on_daemon(struct call *call)
     edit.doc = mu_pcmk_transient_cib(&call->tool->arena, nodes);
     work.nodes = nodes;
     work.pairs.set = NULL;
-    code = call->node ? work_do(&work) : MU_PCMK_NOT_CONNECTED;
+    code = call->node ? command_execute(&work) : MU_PCMK_NOT_CONNECTED;
     mu_doc_free(edit.doc);
     return code;
 }

@@ -113,7 +113,7 @@ mu_pcmk_xml_refusal(int error)
 }
 
 static enum mu_cib_edit_touched
-touched_of(const struct mu_doc_element *element)
+changed_section(const struct mu_doc_element *element)
 {
     if (mu_xml_find_ancestor(element, "configuration")) {
         return MU_CIB_EDIT_CONFIGURATION;
@@ -142,7 +142,7 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
     /* Pacemaker keeps the epoch when --allow-create appends its input. */
     edit.touched = request->touched && request->kind != MU_CIB_REQUEST_REPLACE
                        ? MU_CIB_EDIT_MINOR
-                       : touched_of(request->touched);
+                       : changed_section(request->touched);
     edit.is_replacement = is_patch || request->kind == MU_CIB_REQUEST_REPLACE;
     outcome = error ? mu_pcmk_xml_refusal(error)
                     : mu_pcmk_xml_outcome(mu_cib_file_commit(&edit));
@@ -162,7 +162,7 @@ struct live {
 };
 
 static bool
-is_about_status(const struct mu_cib_request *request)
+changes_status(const struct mu_cib_request *request)
 {
     const struct mu_doc_element *change =
         request->kind == MU_CIB_REQUEST_PATCH && request->input
@@ -218,7 +218,7 @@ mu_pcmk_xml_request(struct mu_tool *tool, struct mu_cib_request *request)
     if (tool->file) {
         return file_request(tool, request);
     }
-    if (is_about_status(request)) {
+    if (changes_status(request)) {
         return (struct mu_pcmk_outcome){MU_PCMK_ERROR,
                                         "the status of a cluster cannot be "
                                         "edited; use crm_attribute -l reboot, "

@@ -77,7 +77,7 @@ const struct option mu_pcmk_cibadmin_options[] = {
 
 /* The elements that are to be deleted. */
 static int
-victims_find(const struct mu_cib_edit *edit,
+deletion_targets_find(const struct mu_cib_edit *edit,
              const struct mu_cib_request *request,
              struct mu_doc_path *ret_found)
 {
@@ -97,7 +97,7 @@ victims_find(const struct mu_cib_edit *edit,
         top = mu_cib_request_section(edit->doc, request->scope);
         top = mu_doc_is(mu_doc_root(request->input), "status")
                   ? top
-                  : mu_cib_request_victim(top, mu_doc_root(request->input));
+                  : mu_cib_request_find_to_delete(top, mu_doc_root(request->input));
     }
     ret_found->items =
         mu_arena_new(&edit->tool->arena, const struct mu_doc_element *, 1);
@@ -109,7 +109,7 @@ victims_find(const struct mu_cib_edit *edit,
 /* Deletes from the status of the cluster. False when the request is about the
  * configuration. */
 static bool
-strike(struct mu_tool *tool, const struct mu_cib_request *request,
+status_delete(struct mu_tool *tool, const struct mu_cib_request *request,
        int *ret_code)
 {
     struct mu_doc_path found = {.count = 0};
@@ -125,7 +125,7 @@ strike(struct mu_tool *tool, const struct mu_cib_request *request,
         return true;
     }
     status = mu_cib_request_section(edit.doc, "status");
-    if (victims_find(&edit, request, &found) == 0) {
+    if (deletion_targets_find(&edit, request, &found) == 0) {
         for (size_t i = 0; i < found.count && !*ret_code; i++) {
             const struct mu_doc_element *one = found.items[i];
 
@@ -393,7 +393,7 @@ change(struct mu_tool *tool, struct call *call)
     }
     /* No node can have an older configuration, so there is nothing to bump. */
     if (!tool->file && (strchr("uB", call->what) ||
-                        (call->what == 'D' && strike(tool, request, &code)))) {
+                        (call->what == 'D' && status_delete(tool, request, &code)))) {
         return code;
     }
     outcome = mu_pcmk_xml_request(tool, request);

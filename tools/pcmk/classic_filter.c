@@ -81,7 +81,7 @@ items_resolve(struct mu_classic_writer *writer, const char *id)
 }
 
 struct mu_classic_writer
-mu_classic_filter_begin(const struct mu_classic *classic,
+mu_classic_filter_init(const struct mu_classic *classic,
                         const struct mu_classic_view *view,
                         struct mu_classic_page *page)
 {
@@ -105,7 +105,7 @@ mu_classic_filter_begin(const struct mu_classic *classic,
 }
 
 static bool
-admits(const struct mu_classic_filter *filter, const char *name)
+filter_matches(const struct mu_classic_filter *filter, const char *name)
 {
     for (size_t i = 0; i < filter->names.count; i++) {
         if (strcmp(filter->names.items[i], name) == 0) {
@@ -120,22 +120,22 @@ mu_classic_filter_has_node(const struct mu_classic_writer *writer,
                            uint32_t node)
 {
     return mu_classic_has_node(writer->classic, node) &&
-           admits(&writer->nodes, mu_classic_node_name(writer->classic, node));
+           filter_matches(&writer->nodes, mu_classic_node_name(writer->classic, node));
 }
 
 bool
 mu_classic_filter_has_id(const struct mu_classic_writer *writer, const char *id)
 {
-    return admits(&writer->items, id);
+    return filter_matches(&writer->items, id);
 }
 
 bool
 mu_classic_filter_names(const struct mu_classic_writer *writer,
                         const struct mu_tree_item *item)
 {
-    return admits(&writer->items,
+    return filter_matches(&writer->items,
                   mu_classic_filter_id(writer->classic, item)) ||
-           admits(&writer->items, item->name);
+           filter_matches(&writer->items, item->name);
 }
 
 /* NOLINTBEGIN(misc-no-recursion): at most a clone of a group of primitives. */

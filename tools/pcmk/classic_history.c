@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "model/peer_words.h"
+#include "model/pcmk_names.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
@@ -56,7 +56,7 @@ operation_write(const struct mu_classic_writer *writer,
     bool has_durations = has_timing && !op->lacks_durations;
     const char *const *pairs = MU_XML_PAIRS(
         "call", mu_classic_number(arena, op->call_id), "task", task_of(op), "rc",
-        mu_classic_number(arena, op->rc), "rc_text", mu_peer_words_rc(op->rc), "interval",
+        mu_classic_number(arena, op->rc), "rc_text", mu_pcmk_names_rc(op->rc), "interval",
         op->key.interval_ms > 0 ? milliseconds(arena, op->key.interval_ms) : NULL, "last-rc-change",
         has_timing && op->last_change_ms > 0 ? mu_classic_words_time(arena, op->last_change_ms)
                                              : NULL,
@@ -75,7 +75,7 @@ operation_write(const struct mu_classic_writer *writer,
     }
     if (has_timing) {
         mu_text_buffer_add(&line, " rc=%" PRId32 " (%s)", op->rc,
-                           mu_peer_words_rc(op->rc));
+                           mu_pcmk_names_rc(op->rc));
     }
     mu_classic_page_add(writer->page, line.data, "operation_history", pairs);
 }
@@ -118,7 +118,7 @@ resource_write(const struct mu_classic_writer *writer, uint32_t node,
 
 /* Tells whether --resource admits the history of an item. */
 static bool
-is_wanted(const struct mu_classic_writer *writer,
+is_resource_selected(const struct mu_classic_writer *writer,
           const struct mu_tree_item *item)
 {
     const struct mu_tree_item *parent = item->parent;
@@ -142,7 +142,7 @@ node_write(const struct mu_classic_writer *writer, uint32_t node)
         const struct mu_tree_item *item =
             mu_classic_find(classic, (*histories)->id);
 
-        if (item ? is_wanted(writer, item) : !writer->items.is_set) {
+        if (item ? is_resource_selected(writer, item) : !writer->items.is_set) {
             resource_write(writer, node, *histories,
                            item ? item->id : (*histories)->id);
         }
@@ -172,7 +172,7 @@ mu_classic_history_write(const struct mu_classic_writer *writer)
 /* A span of time in the peer's form: 25ms, 15.023s, 1m35.134s, 60s, 2h. A
  * whole unit is still said in the smaller one. */
 static const char *
-span(struct mu_arena *arena, int64_t ms)
+duration_text(struct mu_arena *arena, int64_t ms)
 {
     static const struct {
         int64_t unit_ms;
@@ -214,8 +214,8 @@ detail_write(const struct mu_classic_failure *failure, const char *node,
 
     mu_text_buffer_add(
         line, "%s on %s '%s' (%" PRId32 "): call=%" PRId32 ", status='%s'",
-        key_of(line->arena, failure), node, mu_peer_words_rc(op->rc), op->rc,
-        op->call_id, mu_peer_words_status(op->status));
+        key_of(line->arena, failure), node, mu_pcmk_names_rc(op->rc), op->rc,
+        op->call_id, mu_pcmk_names_status(op->status));
     if (op->exit_reason && *op->exit_reason) {
         mu_text_buffer_add(line, ", exitreason='%s'", op->exit_reason);
     }
@@ -240,16 +240,16 @@ sentence_write(const struct mu_classic_failure *failure, const char *node,
     mu_text_buffer_add(line, "%s ", failure->resource);
     if (op->key.interval_ms > 0) {
         mu_text_buffer_add(line, "%s-interval ",
-                           span(line->arena, op->key.interval_ms));
+                           duration_text(line->arena, op->key.interval_ms));
     }
     mu_text_buffer_add(line, "%s on %s ", task_of(op), node);
     if (op->status == MU_OP_STATUS_DONE) {
         mu_text_buffer_add(line, "returned '%s'%s%s%s",
-                           mu_peer_words_rc(op->rc), *reason ? " (" : "",
+                           mu_pcmk_names_rc(op->rc), *reason ? " (" : "",
                            reason, *reason ? ")" : "");
     } else {
         mu_text_buffer_add(line, "could not be executed (%s%s%s)",
-                           mu_peer_words_status(op->status),
+                           mu_pcmk_names_status(op->status),
                            *reason ? ": " : "", reason);
     }
     if (op->last_change_ms > 0) {
@@ -258,7 +258,7 @@ sentence_write(const struct mu_classic_failure *failure, const char *node,
             mu_classic_words_time(line->arena, op->last_change_ms));
     }
     if (op->exec_ms > 0) {
-        mu_text_buffer_add(line, " after %s", span(line->arena, op->exec_ms));
+        mu_text_buffer_add(line, " after %s", duration_text(line->arena, op->exec_ms));
     }
 }
 
@@ -279,10 +279,10 @@ failure_write(const struct mu_classic_writer *writer,
     mu_classic_page_add(
         writer->page, line.data, "failure",
         MU_XML_PAIRS(
-            "op_key", key_of(arena, failure), "node", node, "exitstatus", mu_peer_words_rc(op->rc),
+            "op_key", key_of(arena, failure), "node", node, "exitstatus", mu_pcmk_names_rc(op->rc),
             "exitreason", op->exit_reason ? op->exit_reason : "none", "exitcode",
             mu_classic_number(arena, op->rc), "call", mu_classic_number(arena, op->call_id),
-            "status", mu_peer_words_status(op->status), "last-rc-change",
+            "status", mu_pcmk_names_status(op->status), "last-rc-change",
             has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL, "queued",
             has_durations ? mu_classic_number(arena, op->queue_ms) : NULL, "exec",
             has_durations ? mu_classic_number(arena, op->exec_ms) : NULL, "interval",

@@ -51,19 +51,19 @@ element_write(const struct mu_classic_writer *writer, uint32_t node)
         writer->page, NULL, "node",
         MU_XML_PAIRS(
             "name", one->name, "id", one->id ? one->id : one->name, "online",
-            mu_classic_truth(state->is_online), "standby",
-            mu_classic_truth(state->is_standby), "standby_onfail",
-            mu_classic_truth(state->is_standby_on_fail), "maintenance",
-            mu_classic_truth(state->is_in_maintenance), "pending",
-            mu_classic_truth(state->is_pending), "unclean",
-            mu_classic_truth(state->is_unclean), "health",
+            mu_classic_bool_text(state->is_online), "standby",
+            mu_classic_bool_text(state->is_standby), "standby_onfail",
+            mu_classic_bool_text(state->is_standby_on_fail), "maintenance",
+            mu_classic_bool_text(state->is_in_maintenance), "pending",
+            mu_classic_bool_text(state->is_pending), "unclean",
+            mu_classic_bool_text(state->is_unclean), "health",
             mu_classic_health(classic, node), "feature_set",
             mu_classic_feature_set(classic, node), "shutdown",
-            mu_classic_truth(state->is_shutting_down), "expected_up",
-            mu_classic_truth(!one->is_remote &&
+            mu_classic_bool_text(state->is_shutting_down), "expected_up",
+            mu_classic_bool_text(!one->is_remote &&
                              one->expected == MU_EXPECTED_MEMBER &&
                              !state->is_shutting_down),
-            "is_dc", mu_classic_truth(node == classic->snapshot->coordinator),
+            "is_dc", mu_classic_bool_text(node == classic->snapshot->coordinator),
             "resources_running",
             mu_classic_number(writer->arena,
                               classic->tree.running_counts[node]),
@@ -113,7 +113,7 @@ line_write(const struct mu_classic_writer *writer, uint32_t node)
 
 /* Tells whether a node only appears in a list of nodes in the same state. */
 static bool
-is_plain(const struct mu_classic_writer *writer, uint32_t node)
+is_listed_briefly(const struct mu_classic_writer *writer, uint32_t node)
 {
     const char *state = mu_classic_node_state(writer->classic, node);
 
@@ -134,7 +134,7 @@ list_write(const struct mu_classic_writer *writer, const char *kind,
     for (uint32_t i = 0; i < classic->snapshot->status->nodes_count; i++) {
         if (classic->plan->nodes_before[i].is_online == is_online &&
             strcmp(kind_of(classic, i), kind) == 0 &&
-            mu_classic_filter_has_node(writer, i) && is_plain(writer, i)) {
+            mu_classic_filter_has_node(writer, i) && is_listed_briefly(writer, i)) {
             mu_text_buffer_add(&names, " %s", mu_classic_node_name(classic, i));
         }
     }
@@ -159,7 +159,7 @@ mu_classic_nodes_write(const struct mu_classic_writer *writer)
             continue;
         }
         mu_classic_page_show(writer->page);
-        if (!is_plain(writer, i)) {
+        if (!is_listed_briefly(writer, i)) {
             (writer->is_xml ? element_write : line_write)(writer, i);
         }
     }

@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "model/names.h"
-#include "model/peer_words.h"
+#include "model/pcmk_names.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
 /* Returns the word for the operation in flight, or null. */
 static const char *
-pending_word(const struct mu_classic_writer *writer,
+pending_op_label(const struct mu_classic_writer *writer,
              const struct mu_tree_item *item)
 {
     const char *word = mu_classic_words_pending(item->pending);
@@ -23,7 +23,7 @@ static bool
 is_monitoring(const struct mu_classic_writer *writer,
               const struct mu_tree_item *item)
 {
-    return mu_text_equal_or_null(pending_word(writer, item), "Monitoring");
+    return mu_text_equal_or_null(pending_op_label(writer, item), "Monitoring");
 }
 
 /* Returns the role, or the operation that is changing it. */
@@ -31,7 +31,7 @@ static const char *
 state_of(const struct mu_classic_writer *writer,
          const struct mu_tree_item *item)
 {
-    const char *word = pending_word(writer, item);
+    const char *word = pending_op_label(writer, item);
 
     return word && !is_monitoring(writer, item) ? word
                                                 : mu_names_role(item->role);
@@ -91,7 +91,7 @@ mu_classic_primitive_line(const struct mu_classic_writer *writer,
         mu_text_buffer_add(&text, " %s", mu_classic_node_name(classic, node));
     }
     if (probe) {
-        mu_text_buffer_add(&text, " (%s) ", mu_peer_words_rc(probe->rc));
+        mu_text_buffer_add(&text, " (%s) ", mu_pcmk_names_rc(probe->rc));
     }
     flags_write(writer, item, node, &text);
     if (!has_one_place && item->index != MU_CONFIG_NONE &&
@@ -119,12 +119,12 @@ element_write(const struct mu_classic_writer *writer,
         MU_XML_PAIRS(
             "id", item->id, "resource_agent", item->agent, "role",
             state_of(writer, item), "target_role", item->wanted, "active",
-            mu_classic_truth(mu_classic_is_active(item, false)), "orphaned",
-            mu_classic_truth(item->is_removed), "blocked",
-            mu_classic_truth(item->is_blocked), "managed",
-            mu_classic_truth(item->is_managed), "failed",
-            mu_classic_truth(item->is_failed), "failure_ignored",
-            mu_classic_truth(item->is_failure_ignored), "nodes_running_on",
+            mu_classic_bool_text(mu_classic_is_active(item, false)), "orphaned",
+            mu_classic_bool_text(item->is_removed), "blocked",
+            mu_classic_bool_text(item->is_blocked), "managed",
+            mu_classic_bool_text(item->is_managed), "failed",
+            mu_classic_bool_text(item->is_failed), "failure_ignored",
+            mu_classic_bool_text(item->is_failure_ignored), "nodes_running_on",
             mu_classic_number(writer->arena, item->nodes_count), "pending",
             is_monitoring(writer, item) ? "Monitoring" : NULL, "locked_to",
             item->locked_to == MU_CONFIG_NONE
@@ -140,14 +140,14 @@ element_write(const struct mu_classic_writer *writer,
             MU_XML_PAIRS(
                 "name", node->name, "id", node->id ? node->id : node->name,
                 "cached",
-                mu_classic_truth(
+                mu_classic_bool_text(
                     classic->plan->nodes_before[item->nodes[i]].is_online)));
     }
     (void)mu_classic_page_close(writer->page);
 }
 
 static const char *
-own_line(const struct mu_classic_writer *writer,
+item_line(const struct mu_classic_writer *writer,
          const struct mu_tree_item *item)
 {
     return mu_classic_primitive_line(writer, item, item->id,
@@ -167,7 +167,7 @@ mu_classic_primitive_write(const struct mu_classic_writer *writer,
         element_write(writer, item);
     } else if (writer->view.has_implicit ||
                !mu_classic_remote_container(writer->classic, item)) {
-        mu_classic_page_add(writer->page, own_line(writer, item), NULL, NULL);
+        mu_classic_page_add(writer->page, item_line(writer, item), NULL, NULL);
     }
 }
 
@@ -176,10 +176,10 @@ mu_classic_resources_write_state(const struct mu_classic *classic,
                                  const struct mu_tree_item *item,
                                  bool has_places, struct mu_text_buffer *text)
 {
-    const struct mu_classic_writer writer = mu_classic_filter_begin(
+    const struct mu_classic_writer writer = mu_classic_filter_init(
         classic, &(struct mu_classic_view){.is_placeless = !has_places}, NULL);
 
-    mu_text_buffer_add(text, "%s", own_line(&writer, item));
+    mu_text_buffer_add(text, "%s", item_line(&writer, item));
 }
 
 /* Writes the lines for 'count' primitives of one agent. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "model/peer_words.h"
+#include "model/pcmk_names.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
@@ -52,8 +52,8 @@ group_open(const struct mu_classic_writer *writer,
         MU_XML_PAIRS(
             "id", group->id, "number_resources",
             mu_classic_number(writer->arena, (int64_t)group->children.count),
-            "managed", mu_classic_truth(is_managed(group)), "disabled",
-            mu_classic_truth(is_disabled(group))));
+            "managed", mu_classic_bool_text(is_managed(group)), "disabled",
+            mu_classic_bool_text(is_disabled(group))));
 }
 
 static void
@@ -84,7 +84,7 @@ group_write(const struct mu_classic_writer *writer,
 /* Returns the one node on which all of an instance is active and healthy, or
  * NONE: then the instance needs lines of its own. */
 static uint32_t
-healthy_place(const struct mu_classic *classic,
+healthy_node(const struct mu_classic *classic,
               const struct mu_tree_item *instance)
 {
     bool is_group = instance->kind == MU_RESOURCE_GROUP;
@@ -110,7 +110,7 @@ healthy_place(const struct mu_classic *classic,
 /* Tells whether an instance is written out, and not only counted under its
  * role. */
 static bool
-is_alone(const struct mu_classic_writer *writer,
+is_listed_separately(const struct mu_classic_writer *writer,
          const struct mu_tree_item *instance)
 {
     if (writer->is_xml || writer->view.is_detailed ||
@@ -120,7 +120,7 @@ is_alone(const struct mu_classic_writer *writer,
         return true;
     }
     return mu_classic_is_active(instance, false) &&
-           healthy_place(writer->classic, instance) == MU_CONFIG_NONE;
+           healthy_node(writer->classic, instance) == MU_CONFIG_NONE;
 }
 
 /* Returns the clone, or its first instance if only that has a target-role. */
@@ -172,7 +172,7 @@ stopped_label(const struct mu_classic_writer *writer,
     }
     if (probe) {
         return mu_text_make(writer->arena, "Stopped (%s)",
-                            mu_peer_words_rc(probe->rc));
+                            mu_pcmk_names_rc(probe->rc));
     }
     return target_holder(clone)->target == MU_ROLE_STOPPED
                ? "Stopped (disabled)"
@@ -241,10 +241,10 @@ clone_open(const struct mu_classic_writer *writer,
                      mu_classic_words_flags(writer->arena, flags, 4)),
         "clone",
         MU_XML_PAIRS("id", clone->id, "multi_state",
-                     mu_classic_truth(clone->is_promotable), "unique",
-                     mu_classic_truth(clone->is_unique), "managed",
-                     mu_classic_truth(is_managed(clone)), "disabled",
-                     mu_classic_truth(is_disabled(clone)), "failed", "false",
+                     mu_classic_bool_text(clone->is_promotable), "unique",
+                     mu_classic_bool_text(clone->is_unique), "managed",
+                     mu_classic_bool_text(is_managed(clone)), "disabled",
+                     mu_classic_bool_text(is_disabled(clone)), "failed", "false",
                      "failure_ignored", "false", "target_role",
                      target_holder(clone)->wanted));
 }
@@ -269,13 +269,13 @@ clone_write(const struct mu_classic_writer *writer,
             (!is_whole && !mu_classic_filter_is_within(writer, instance))) {
             continue;
         }
-        if (is_alone(writer, instance)) {
+        if (is_listed_separately(writer, instance)) {
             mu_classic_page_show(writer->page);
             (instance->kind == MU_RESOURCE_GROUP
                  ? group_write
                  : mu_classic_primitive_write)(&unfiltered, instance);
         } else if (mu_classic_is_active(instance, false)) {
-            labels[healthy_place(writer->classic, instance)] =
+            labels[healthy_node(writer->classic, instance)] =
                 role_label(clone, instance);
             listed++;
         }
@@ -367,8 +367,8 @@ bundle_write(const struct mu_classic_writer *writer,
                      is_managed(item) ? "" : " (unmanaged)"),
         "bundle",
         MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image,
-                     "unique", mu_classic_truth(is_unique), "managed",
-                     mu_classic_truth(is_managed(item)), "failed", "false"));
+                     "unique", mu_classic_bool_text(is_unique), "managed",
+                     mu_classic_bool_text(is_managed(item)), "failed", "false"));
     for (size_t i = 0; i < classic->replicas.count; i++) {
         const struct mu_classic_replica *replica = &classic->replicas.items[i];
 
@@ -477,7 +477,7 @@ mu_classic_resources_write(const struct mu_classic *classic,
 {
     struct mu_classic_page page = {.text = text, .indent = 1};
     const struct mu_classic_writer writer =
-        mu_classic_filter_begin(classic, view, &page);
+        mu_classic_filter_init(classic, view, &page);
 
     (void)list_write(&writer);
 }
@@ -489,7 +489,7 @@ mu_classic_xml_write_item(const struct mu_classic *classic,
 {
     struct mu_classic_page page = {
         .text = text, .form = MU_CLASSIC_XML, .indent = depth};
-    const struct mu_classic_writer writer = mu_classic_filter_begin(
+    const struct mu_classic_writer writer = mu_classic_filter_init(
         classic, &(struct mu_classic_view){.has_inactive = true}, &page);
 
     if (item->index != MU_CONFIG_NONE || item->nodes_count > 0) {

@@ -13,7 +13,7 @@
 #include "tools/pcmk/hash_order.h"
 
 static bool
-has(const struct mu_classic_writer *writer, unsigned parts)
+has_section(const struct mu_classic_writer *writer, unsigned parts)
 {
     return (writer->view.parts & parts) != 0;
 }
@@ -67,8 +67,8 @@ dc_write(const struct mu_classic_writer *writer)
         "current_dc",
         MU_XML_PAIRS("present", "true", "version", or_empty(version), "name",
                      node->name, "id", or_empty(node->id), "with_quorum",
-                     mu_classic_truth(snapshot->is_quorate), "mixed_version",
-                     mu_classic_truth(is_mixed_version(classic))));
+                     mu_classic_bool_text(snapshot->is_quorate), "mixed_version",
+                     mu_classic_bool_text(is_mixed_version(classic))));
 }
 
 static void
@@ -160,14 +160,14 @@ options_write(const struct mu_classic_writer *writer)
                      policies[options->quorum_policy]),
         "cluster_options",
         MU_XML_PAIRS(
-            "stonith-enabled", mu_classic_truth(options->fencing_enabled),
-            "symmetric-cluster", mu_classic_truth(options->symmetric_cluster),
+            "stonith-enabled", mu_classic_bool_text(options->fencing_enabled),
+            "symmetric-cluster", mu_classic_bool_text(options->symmetric_cluster),
             "no-quorum-policy",
             options->quorum_policy == MU_QUORUM_FENCE
                 ? "suicide"
                 : mu_names_quorum_policy(options->quorum_policy),
-            "maintenance-mode", mu_classic_truth(options->maintenance_mode),
-            "stop-all-resources", mu_classic_truth(options->stop_all_resources),
+            "maintenance-mode", mu_classic_bool_text(options->maintenance_mode),
+            "stop-all-resources", mu_classic_bool_text(options->stop_all_resources),
             "stonith-timeout-ms",
             mu_classic_number(writer->arena, options->fencing_timeout_ms),
             "priority-fencing-delay-ms",
@@ -204,25 +204,25 @@ summary_write(const struct mu_classic_writer *writer)
 
     stack = stack ? stack : classic->origin.is_live ? "corosync" : "unknown";
     mu_classic_page_section(writer->page, "Cluster Summary", "summary");
-    if (has(writer, MU_CLASSIC_STACK)) {
+    if (has_section(writer, MU_CLASSIC_STACK)) {
         mu_classic_page_add(writer->page,
                             mu_text_make(writer->arena, "Stack: %s", stack),
                             "stack", MU_XML_PAIRS("type", stack));
     }
-    if (has(writer, MU_CLASSIC_DC)) {
+    if (has_section(writer, MU_CLASSIC_DC)) {
         dc_write(writer);
     }
-    if (has(writer, MU_CLASSIC_TIMES)) {
+    if (has_section(writer, MU_CLASSIC_TIMES)) {
         times_write(writer);
     }
-    if (has(writer, MU_CLASSIC_COUNTS)) {
+    if (has_section(writer, MU_CLASSIC_COUNTS)) {
         counts_write(writer);
     }
-    if (has(writer, MU_CLASSIC_OPTIONS)) {
+    if (has_section(writer, MU_CLASSIC_OPTIONS)) {
         options_write(writer);
     }
     (void)mu_classic_page_close(writer->page);
-    if (has(writer, MU_CLASSIC_MAINTENANCE)) {
+    if (has_section(writer, MU_CLASSIC_MAINTENANCE)) {
         mu_classic_write_maintenance(classic, writer->page);
     }
 }
@@ -286,16 +286,16 @@ fencing_write(const struct mu_classic_writer *writer)
         fences_write(writer, NULL);
         return;
     }
-    if (has(writer, MU_CLASSIC_FENCING_DONE)) {
+    if (has_section(writer, MU_CLASSIC_FENCING_DONE)) {
         mu_classic_page_section(writer->page, "Fencing History", NULL);
         fences_write(writer, NULL);
         return;
     }
-    if (has(writer, MU_CLASSIC_FENCING_FAILED)) {
+    if (has_section(writer, MU_CLASSIC_FENCING_FAILED)) {
         mu_classic_page_section(writer->page, "Failed Fencing Actions", NULL);
         fences_write(writer, "failed");
     }
-    if (has(writer, MU_CLASSIC_FENCING_PENDING)) {
+    if (has_section(writer, MU_CLASSIC_FENCING_PENDING)) {
         mu_classic_page_section(writer->page, "Pending Fencing Actions", NULL);
         fences_write(writer, "pending");
     }
@@ -320,7 +320,7 @@ ticket_write(const struct mu_classic_writer *writer,
                  : ""),
         "ticket",
         MU_XML_PAIRS("id", ticket->id, "status", state, "standby",
-                     mu_classic_truth(ticket->is_standby), "last-granted",
+                     mu_classic_bool_text(ticket->is_standby), "last-granted",
                      last));
 }
 
@@ -388,8 +388,8 @@ bans_write(const struct mu_classic_writer *writer)
                          mu_classic_node_name(writer->classic, ban->node),
                          "weight", mu_classic_number(writer->arena, ban->score),
                          "promoted-only",
-                         mu_classic_truth(ban->is_promoted_only), "master_only",
-                         mu_classic_truth(ban->is_promoted_only)));
+                         mu_classic_bool_text(ban->is_promoted_only), "master_only",
+                         mu_classic_bool_text(ban->is_promoted_only)));
     }
     (void)mu_classic_page_close(writer->page);
 }
@@ -415,13 +415,13 @@ mu_classic_write(const struct mu_classic *classic,
         {MU_CLASSIC_BANS, bans_write},
     };
     struct mu_classic_writer writer =
-        mu_classic_filter_begin(classic, view, page);
+        mu_classic_filter_init(classic, view, page);
 
     if (!classic->origin.is_live) {
         writer.view.parts &= ~(unsigned)MU_CLASSIC_FENCING;
     }
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
-        if (has(&writer, sections[i].parts)) {
+        if (has_section(&writer, sections[i].parts)) {
             sections[i].write(&writer);
         }
     }

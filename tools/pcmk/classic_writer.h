@@ -24,7 +24,7 @@ struct mu_classic_writer {
 
 /* Resolves the names and tags in the filters of 'view'. */
 struct mu_classic_writer
-mu_classic_filter_begin(const struct mu_classic *classic,
+mu_classic_filter_init(const struct mu_classic *classic,
                         const struct mu_classic_view *view,
                         struct mu_classic_page *page);
 
@@ -92,7 +92,7 @@ void mu_classic_primitive_write_counts(const struct mu_classic_writer *writer,
                                        size_t count, bool has_totals);
 
 static inline const char *
-mu_classic_truth(bool value)
+mu_classic_bool_text(bool value)
 {
     return value ? "true" : "false";
 }

@@ -10,19 +10,19 @@
 #include "model/names.h"
 #include "model/rule.h"
 #include "tools/common/cli/output.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 /* Collects the colocations of one resource in one direction. */
 struct collector {
-    const struct mu_pcmk_look *look;
+    const struct mu_pcmk_context *ctx;
     uint32_t index;
     bool of_dependents;
     struct mu_pcmk_colocations found;
 };
 
 struct page {
-    const struct mu_pcmk_look *look;
+    const struct mu_pcmk_context *ctx;
     struct mu_text_buffer text;
     bool *is_seen; /* By resource: its partners are listed already. */
     bool of_dependents;
@@ -38,10 +38,10 @@ subject_of(const struct mu_config *config, uint32_t index)
 }
 
 static int32_t
-priority_of(const struct mu_pcmk_look *look, uint32_t index)
+priority_of(const struct mu_pcmk_context *ctx, uint32_t index)
 {
     const struct mu_params_context context =
-        mu_pcmk_look_context(look, index, MU_CONFIG_NONE);
+        mu_pcmk_context_for_params(ctx, index, MU_CONFIG_NONE);
     struct mu_instant next = MU_INSTANT_NEVER;
     const char *text = mu_params_meta(&context, "priority", &next);
 
@@ -49,19 +49,19 @@ priority_of(const struct mu_pcmk_look *look, uint32_t index)
 }
 
 static bool
-comes_before(const struct mu_pcmk_look *look, uint32_t a, uint32_t b)
+comes_before(const struct mu_pcmk_context *ctx, uint32_t a, uint32_t b)
 {
-    const struct mu_config_resource *resources = look->config->resources;
-    int64_t now_ms = look->classic.snapshot->now_ms;
-    bool is_promotable = mu_params_is_promotable(look->config, a, now_ms);
+    const struct mu_config_resource *resources = ctx->config->resources;
+    int64_t now_ms = ctx->classic.snapshot->now_ms;
+    bool is_promotable = mu_params_is_promotable(ctx->config, a, now_ms);
 
-    if (priority_of(look, a) != priority_of(look, b)) {
-        return priority_of(look, a) > priority_of(look, b);
+    if (priority_of(ctx, a) != priority_of(ctx, b)) {
+        return priority_of(ctx, a) > priority_of(ctx, b);
     }
     if (resources[a].kind != resources[b].kind) {
         return resources[a].kind > resources[b].kind;
     }
-    if (is_promotable != mu_params_is_promotable(look->config, b, now_ms)) {
+    if (is_promotable != mu_params_is_promotable(ctx->config, b, now_ms)) {
         return is_promotable;
     }
     return strcmp(resources[a].id, resources[b].id) <= 0;
@@ -76,20 +76,20 @@ partner_of(const struct mu_pcmk_colocation *pair, bool of_dependents)
 static void
 pair_add(struct collector *collector, struct mu_pcmk_colocation pair)
 {
-    const struct mu_pcmk_look *look = collector->look;
+    const struct mu_pcmk_context *ctx = collector->ctx;
     bool of_dependents = collector->of_dependents;
     size_t at = collector->found.all.count;
     struct mu_pcmk_colocation *items;
 
-    pair.dependent = subject_of(look->config, pair.dependent);
-    pair.primary = subject_of(look->config, pair.primary);
+    pair.dependent = subject_of(ctx->config, pair.dependent);
+    pair.primary = subject_of(ctx->config, pair.primary);
     if (pair.score == 0 ||
         partner_of(&pair, !of_dependents) != collector->index) {
         return;
     }
-    (void)mu_vec_add(look->arena, &collector->found.all);
+    (void)mu_vec_add(ctx->arena, &collector->found.all);
     items = collector->found.all.items;
-    for (; at > 0 && comes_before(look, partner_of(&pair, of_dependents),
+    for (; at > 0 && comes_before(ctx, partner_of(&pair, of_dependents),
                                   partner_of(&items[at - 1], of_dependents));
          at--) {
         items[at] = items[at - 1];
@@ -140,14 +140,14 @@ sets_link(struct collector *collector, const struct mu_config_colocation *one,
 }
 
 struct mu_pcmk_colocations
-mu_pcmk_constraints_colocations(const struct mu_pcmk_look *look, uint32_t index,
+mu_pcmk_constraints_colocations(const struct mu_pcmk_context *ctx, uint32_t index,
                                 bool of_dependents)
 {
     struct collector collector = {
-        .look = look, .index = index, .of_dependents = of_dependents};
+        .ctx = ctx, .index = index, .of_dependents = of_dependents};
 
-    for (uint32_t i = 0; i < look->config->colocations_count; i++) {
-        const struct mu_config_colocation *one = &look->config->colocations[i];
+    for (uint32_t i = 0; i < ctx->config->colocations_count; i++) {
+        const struct mu_config_colocation *one = &ctx->config->colocations[i];
 
         if (one->dependent != MU_CONFIG_NONE &&
             one->primary != MU_CONFIG_NONE) {
@@ -167,12 +167,12 @@ mu_pcmk_constraints_colocations(const struct mu_pcmk_look *look, uint32_t index,
 }
 
 static const char *
-score_text(const struct mu_pcmk_look *look, int32_t score)
+score_text(const struct mu_pcmk_context *ctx, int32_t score)
 {
     return score >= MU_SCORE_INFINITY ? "INFINITY"
            : score <= -MU_SCORE_INFINITY
                ? "-INFINITY"
-               : mu_text_make(look->arena, "%" PRId32, score);
+               : mu_text_make(ctx->arena, "%" PRId32, score);
 }
 
 static const char *
@@ -204,16 +204,16 @@ struct preferences {
 };
 
 static void
-rule_add(const struct mu_pcmk_look *look,
+rule_add(const struct mu_pcmk_context *ctx,
          const struct mu_config_location_rule *rule,
          const struct mu_config_match *match, struct preferences *found)
 {
-    uint32_t count = look->status->nodes_count;
+    uint32_t count = ctx->status->nodes_count;
 
     for (uint32_t at = 0; at < count; at++) {
         uint32_t i = mu_rule_is_or(rule->rule) ? at : count - 1 - at;
         const struct mu_params_context context =
-            mu_pcmk_look_context(look, match->resource, i);
+            mu_pcmk_context_for_params(ctx, match->resource, i);
         const struct mu_rule_input input = {
             .now_ms = context.now_ms,
             .node_lookup = mu_params_lookup_node,
@@ -234,7 +234,7 @@ rule_add(const struct mu_pcmk_look *look,
             }
         }
         if (mu_rule_is_true(rule->rule, &input, NULL)) {
-            *mu_vec_add(look->arena, &found->all) =
+            *mu_vec_add(ctx->arena, &found->all) =
                 (struct preference){rule->id ? rule->id : "", i, score};
         }
     }
@@ -265,25 +265,25 @@ location_names(const struct mu_config *config,
 
 /* The last constraint and the last rule come first. */
 static struct preferences
-preferences_of(const struct mu_pcmk_look *look, uint32_t index)
+preferences_of(const struct mu_pcmk_context *ctx, uint32_t index)
 {
     struct preferences found = {0};
 
-    for (uint32_t i = look->config->locations_count; i-- > 0;) {
-        const struct mu_config_location *one = &look->config->locations[i];
+    for (uint32_t i = ctx->config->locations_count; i-- > 0;) {
+        const struct mu_config_location *one = &ctx->config->locations[i];
         struct mu_config_match match = {.resource = index};
-        uint32_t node = one->node ? mu_pcmk_look_find_node(look, one->node)
+        uint32_t node = one->node ? mu_pcmk_context_find_node(ctx, one->node)
                                   : MU_CONFIG_NONE;
 
-        if (!location_names(look->config, one, &match)) {
+        if (!location_names(ctx->config, one, &match)) {
             continue;
         }
         if (node != MU_CONFIG_NONE) {
-            *mu_vec_add(look->arena, &found.all) =
+            *mu_vec_add(ctx->arena, &found.all) =
                 (struct preference){one->id, node, one->score};
         }
         for (uint32_t j = one->rules_count; j-- > 0;) {
-            rule_add(look, &one->rules[j], &match, &found);
+            rule_add(ctx, &one->rules[j], &match, &found);
         }
     }
     return found;
@@ -292,20 +292,20 @@ preferences_of(const struct mu_pcmk_look *look, uint32_t index)
 static void
 locations_write(struct page *page, uint32_t index, unsigned depth)
 {
-    const struct mu_pcmk_look *look = page->look;
-    const struct preferences found = preferences_of(look, index);
-    const char *rsc = look->config->resources[index].id;
+    const struct mu_pcmk_context *ctx = page->ctx;
+    const struct preferences found = preferences_of(ctx, index);
+    const char *rsc = ctx->config->resources[index].id;
 
-    if (found.all.count > 0 && !look->is_xml) {
+    if (found.all.count > 0 && !ctx->is_xml) {
         bullet_write(page, depth);
         mu_text_buffer_add(&page->text, "Locations:\n");
     }
     for (size_t i = 0; i < found.all.count; i++) {
         const struct preference *one = &found.all.items[i];
-        const char *node = mu_pcmk_look_node(look, one->node);
-        const char *score = score_text(look, one->score);
+        const char *node = mu_pcmk_context_node_name(ctx, one->node);
+        const char *score = score_text(ctx, one->score);
 
-        if (look->is_xml) {
+        if (ctx->is_xml) {
             mu_pcmk_result_add(&page->text, 2, "rsc_location",
                                (const char *[]){"node", node, "rsc", rsc, "id",
                                                 one->id, "score", score, NULL},
@@ -323,11 +323,11 @@ static void
 pair_write(struct page *page, const struct mu_pcmk_colocation *pair,
            unsigned depth)
 {
-    const struct mu_config_resource *resources = page->look->config->resources;
+    const struct mu_config_resource *resources = page->ctx->config->resources;
     uint32_t partner = partner_of(pair, page->of_dependents);
-    const char *score = score_text(page->look, pair->score);
+    const char *score = score_text(page->ctx, pair->score);
 
-    if (page->look->is_xml) {
+    if (page->ctx->is_xml) {
         mu_pcmk_result_add(
             &page->text, 2, "rsc_colocation",
             (const char *[]){"id", pair->id, "rsc",
@@ -363,18 +363,18 @@ struct level {
 static struct level
 level_begin(struct page *page, uint32_t index, unsigned depth)
 {
-    const struct mu_pcmk_look *look = page->look;
+    const struct mu_pcmk_context *ctx = page->ctx;
     const struct level level = {.pairs = mu_pcmk_constraints_colocations(
-                                    look, index, page->of_dependents)};
+                                    ctx, index, page->of_dependents)};
 
     page->is_seen[index] = true;
-    if (level.pairs.all.count > 0 && !look->is_xml) {
+    if (level.pairs.all.count > 0 && !ctx->is_xml) {
         bullet_write(page, depth);
         mu_text_buffer_add(&page->text,
                            page->of_dependents
                                ? "Resources colocated with %s:\n"
                                : "Resources %s is colocated with:\n",
-                           look->config->resources[index].id);
+                           ctx->config->resources[index].id);
     }
     return level;
 }
@@ -383,9 +383,9 @@ level_begin(struct page *page, uint32_t index, unsigned depth)
 static void
 partners_write(struct page *page, uint32_t index)
 {
-    const struct mu_pcmk_look *look = page->look;
+    const struct mu_pcmk_context *ctx = page->ctx;
     struct level *levels =
-        mu_arena_new(look->arena, struct level, look->config->resources_count);
+        mu_arena_new(ctx->arena, struct level, ctx->config->resources_count);
     unsigned count = 1;
 
     levels[0] = level_begin(page, index, 0);
@@ -405,7 +405,7 @@ partners_write(struct page *page, uint32_t index)
             continue;
         }
         locations_write(page, partner, 2 * count);
-        if (look->call->is_recursive || look->call->what == 'A') {
+        if (ctx->call->is_recursive || ctx->call->what == 'A') {
             levels[count] = level_begin(page, partner, 2 * count);
             count++;
         }
@@ -413,25 +413,25 @@ partners_write(struct page *page, uint32_t index)
 }
 
 int
-mu_pcmk_constraints_run(struct mu_pcmk_look *look)
+mu_pcmk_constraints_run(struct mu_pcmk_context *ctx)
 {
     uint32_t index =
-        (look->call->is_forced ? look->item : mu_pcmk_look_top(look->item))
+        (ctx->call->is_forced ? ctx->item : mu_pcmk_context_top(ctx->item))
             ->index;
-    struct page page = {.look = look};
+    struct page page = {.ctx = ctx};
 
-    mu_text_buffer_init(&page.text, look->arena);
+    mu_text_buffer_init(&page.text, ctx->arena);
     if (index != MU_CONFIG_NONE) {
         locations_write(&page, index, 0);
         for (int pass = 0; pass < 2; pass++) {
             page.of_dependents = pass == 0;
             page.is_seen =
-                mu_arena_new(look->arena, bool, look->config->resources_count);
+                mu_arena_new(ctx->arena, bool, ctx->config->resources_count);
             partners_write(&page, index);
         }
     }
-    if (look->is_xml) {
-        mu_output_xml(mu_pcmk_xml_wrap(look->arena, 1, "constraints", NULL,
+    if (ctx->is_xml) {
+        mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "constraints", NULL,
                                        page.text.data));
     } else {
         mu_output_print(page.text.data);

@@ -24,7 +24,7 @@ static const char controld_names[] =
     "join-finalization-timeout transition-delay stonith-watchdog-timeout "
     "stonith-max-attempts no-quorum-policy shutdown-lock ";
 /* What the cluster writes for itself, and what only old configurations have. */
-static const char untold_names[] =
+static const char unlisted_names[] =
     " crmd-finalization-timeout crmd-integration-timeout "
     "default-action-timeout default-migration-threshold "
     "default-resource-failure-stickiness default-resource-stickiness "
@@ -69,7 +69,7 @@ static const struct {
 enum { LISTS_COUNT = sizeof(lists) / sizeof(lists[0]) };
 
 static bool
-is_in(const char *names, const char *name)
+is_in_list(const char *names, const char *name)
 {
     const char *at = strstr(names, name);
 
@@ -114,7 +114,7 @@ struct listing {
 static bool
 is_generated(const struct mu_option *option)
 {
-    return is_in(generated_names, option->name);
+    return is_in_list(generated_names, option->name);
 }
 
 static bool
@@ -191,7 +191,7 @@ static void
 options_add(struct listing *listing, const struct mu_option *option)
 {
     const char *hole = strstr(option->name, "%s");
-    bool has_old = option->old_name && !is_in(untold_names, option->old_name) &&
+    bool has_old = option->old_name && !is_in_list(unlisted_names, option->old_name) &&
                    strncmp(option->old_name, "crmd-", 5) != 0;
 
     if (!hole) {
@@ -269,7 +269,7 @@ mu_pcmk_daemon_list_options(struct mu_tool *tool, const char *type, bool is_all)
     listing_start(&listing, lists[i].name, lists[i].about);
     while ((option = mu_option_next(lists[i].scope, option))) {
         if (!option->is_for_clones &&
-            (is_generated(option) || !is_in(untold_names, option->name)) &&
+            (is_generated(option) || !is_in_list(unlisted_names, option->name)) &&
             (is_all || listing.is_xml || !is_advanced(option))) {
             options_add(&listing, option);
         }
@@ -278,19 +278,19 @@ mu_pcmk_daemon_list_options(struct mu_tool *tool, const char *type, bool is_all)
 }
 
 static bool
-is_told_by(const struct mu_option *option, const char *names)
+is_listed_by(const struct mu_option *option, const char *names)
 {
     const char *old = option->old_name ? option->old_name : option->name;
     bool is_quorum = strcmp(option->name, "no-quorum-policy") == 0 ||
                      strcmp(option->name, "shutdown-lock") == 0;
 
     if (names) {
-        return is_in(names, option->name) || is_in(names, old);
+        return is_in_list(names, option->name) || is_in_list(names, old);
     }
-    return !is_in(untold_names, option->name) &&
-           (is_quorum || (!is_in(based_names, option->name) &&
-                          !is_in(controld_names, option->name) &&
-                          !is_in(controld_names, old)));
+    return !is_in_list(unlisted_names, option->name) &&
+           (is_quorum || (!is_in_list(based_names, option->name) &&
+                          !is_in_list(controld_names, option->name) &&
+                          !is_in_list(controld_names, old)));
 }
 
 int
@@ -320,7 +320,7 @@ mu_pcmk_daemon_run(struct mu_tool *tool, int argc, char **argv)
     listing_start(&listing, daemons[i].program, daemons[i].about);
     while ((option = mu_option_next(daemons[i].scope, option))) {
         if (daemons[i].scope != MU_SCOPE_CLUSTER ||
-            is_told_by(option, daemons[i].names)) {
+            is_listed_by(option, daemons[i].names)) {
             options_add(&listing, option);
         }
     }

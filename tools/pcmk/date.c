@@ -257,7 +257,7 @@ is_in_calendar(struct mu_pcmk_date date)
 }
 
 static int
-invalid(struct mu_tool *tool, const char *what, const char *text)
+fail_invalid(struct mu_tool *tool, const char *what, const char *text)
 {
     return mu_pcmk_result_error(tool, INVALID_PARAMETER,
                                 "Invalid %s specified: %s", what, text);
@@ -274,14 +274,14 @@ call_run(struct mu_tool *tool, const struct call *call)
         bool is_now = mu_text_casecmp(call->date, "now") == 0;
 
         if (!is_now && !mu_pcmk_date_parse(arena, call->date, &date)) {
-            return invalid(tool, "date/time", call->date);
+            return fail_invalid(tool, "date/time", call->date);
         }
         (void)printf("%s: %s\n", is_now ? "Current date/time" : "Date",
                      date_format(arena, date, call->form));
     }
     if (call->duration) {
         if (!mu_pcmk_date_parse_duration(call->duration, &duration)) {
-            return invalid(tool, "duration", call->duration);
+            return fail_invalid(tool, "duration", call->duration);
         }
         duration_print(&duration);
     }
@@ -292,7 +292,7 @@ call_run(struct mu_tool *tool, const struct call *call)
         if (!period_parse(arena, call->period, &start, &end) ||
             (strchr(call->period, 'P') &&
              !(is_in_calendar(start) && is_in_calendar(end)))) {
-            return invalid(tool, "interval", call->period);
+            return fail_invalid(tool, "interval", call->period);
         }
         (void)printf("Period: %s to %s\n",
                      date_format(arena, start, call->form),
@@ -301,7 +301,7 @@ call_run(struct mu_tool *tool, const struct call *call)
     if (call->date && call->duration) {
         date = mu_pcmk_date_add(date, &duration);
         if (!is_in_calendar(date)) {
-            return invalid(tool, "duration", call->duration);
+            return fail_invalid(tool, "duration", call->duration);
         }
         (void)printf("Duration ends at: %s\n",
                      date_format(arena, date, call->form | LOCAL));

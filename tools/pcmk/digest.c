@@ -9,7 +9,7 @@
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/pcmk/hash_order.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 static const char timeout_name[] = "CRM_meta_timeout";
@@ -31,7 +31,7 @@ sets_parameters(const struct mu_status_op *op)
 /* Tells whether 'op', which is newer, describes the parameters at least as well
  * as 'best'. */
 static bool
-is_as_good(const struct mu_status_op *op, const struct mu_status_op *best)
+is_preferred_op(const struct mu_status_op *op, const struct mu_status_op *best)
 {
     if (!sets_parameters(op) &&
         (sets_parameters(best) ||
@@ -53,7 +53,7 @@ history_find(const struct mu_status_node *node, const char *resource)
         for (uint32_t j = 0;
              j < one->ops_count && strcmp(one->id, resource) == 0; j++) {
             best =
-                !best || is_as_good(&one->ops[j], best) ? &one->ops[j] : best;
+                !best || is_preferred_op(&one->ops[j], best) ? &one->ops[j] : best;
         }
     }
     return best;
@@ -94,10 +94,10 @@ is_included(const struct digest *digest, const char *name)
 
 /* Returns the line or the element for one digest of 'whole'. */
 static const char *
-digest_make(const struct mu_pcmk_look *look, const struct digest *digest,
+digest_make(const struct mu_pcmk_context *ctx, const struct digest *digest,
             const struct mu_params *whole)
 {
-    struct mu_arena *arena = look->arena;
+    struct mu_arena *arena = ctx->arena;
     struct mu_pair *pairs =
         mu_arena_new(arena, struct mu_pair, whole->params_count + 1);
     const char **attributes =
@@ -121,7 +121,7 @@ digest_make(const struct mu_pcmk_look *look, const struct digest *digest,
     }
     qsort(pairs, params.params_count, sizeof(*pairs), pair_cmp);
     mu_params_digest(&params, hash);
-    if (!look->is_xml) {
+    if (!ctx->is_xml) {
         return mu_text_make(arena, "%s (%s parameters)", hash, digest->words);
     }
     return mu_pcmk_xml_wrap(
@@ -131,9 +131,9 @@ digest_make(const struct mu_pcmk_look *look, const struct digest *digest,
 }
 
 static int64_t
-override_ms(const struct mu_pcmk_look *look, const char *name, int64_t instead)
+override_ms(const struct mu_pcmk_context *ctx, const char *name, int64_t instead)
 {
-    const char *text = mu_pcmk_pairs_get(&look->call->overrides, name);
+    const char *text = mu_pcmk_pairs_get(&ctx->call->overrides, name);
     int64_t ms;
 
     return text && mu_text_parse_int64(text, &ms) == 0 && ms >= 0 ? ms
@@ -141,44 +141,44 @@ override_ms(const struct mu_pcmk_look *look, const char *name, int64_t instead)
 }
 
 static void
-digests_print(const struct mu_pcmk_look *look, const char *task,
+digests_print(const struct mu_pcmk_context *ctx, const char *task,
               int64_t interval_ms, struct mu_pcmk_list *list)
 {
-    const char *node = mu_pcmk_look_node(look, look->node);
+    const char *node = mu_pcmk_context_node_name(ctx, ctx->node);
     const char *interval =
-        mu_text_make(look->arena, "%" PRId64 "ms", interval_ms);
+        mu_text_make(ctx->arena, "%" PRId64 "ms", interval_ms);
     struct mu_text_buffer inner;
 
-    if (!look->is_xml) {
+    if (!ctx->is_xml) {
         list->title = mu_text_make(
-            look->arena, "Digests for %s %s action on %s", look->item->name,
+            ctx->arena, "Digests for %s %s action on %s", ctx->item->name,
             interval_ms > 0
-                ? mu_text_make(look->arena, "%s-interval %s", interval, task)
+                ? mu_text_make(ctx->arena, "%s-interval %s", interval, task)
             : strcmp(task, "monitor") == 0 ? "probe"
                                            : task,
             node);
-        mu_pcmk_list_print(look->tool, list);
+        mu_pcmk_list_print(ctx->tool, list);
         return;
     }
-    mu_text_buffer_init(&inner, look->arena);
+    mu_text_buffer_init(&inner, ctx->arena);
     for (size_t i = 0; i < list->items.count; i++) {
         mu_text_buffer_add(&inner, "%s", list->items.items[i]);
     }
     mu_output_xml(mu_pcmk_xml_wrap(
-        look->arena, 1, "digests",
-        (const char *[]){"resource", look->item->name, "node", node, "task",
+        ctx->arena, 1, "digests",
+        (const char *[]){"resource", ctx->item->name, "node", node, "task",
                          task, "interval", interval, NULL},
         inner.data));
 }
 
 int
-mu_pcmk_digest_run(struct mu_pcmk_look *look)
+mu_pcmk_digest_run(struct mu_pcmk_context *ctx)
 {
-    const struct mu_pcmk_pairs *overrides = &look->call->overrides;
+    const struct mu_pcmk_pairs *overrides = &ctx->call->overrides;
     const struct mu_params_context context =
-        mu_pcmk_look_context(look, look->item->index, look->node);
+        mu_pcmk_context_for_params(ctx, ctx->item->index, ctx->node);
     const struct mu_status_op *last =
-        history_find(context.node, look->item->name);
+        history_find(context.node, ctx->item->name);
     const struct digest digests[] = {
         {"all", "all", NULL, NULL},
         {"nonprivate", "non-private", NULL,
@@ -187,28 +187,28 @@ mu_pcmk_digest_run(struct mu_pcmk_look *look)
          NULL}};
     const char *task = last ? last->key.name : "start";
     struct mu_params params = {.interval_ms =
-                                   override_ms(look, "CRM_meta_interval",
+                                   override_ms(ctx, "CRM_meta_interval",
                                                last ? last->key.interval_ms : 0)};
     struct mu_pcmk_pairs all = {0};
     struct mu_pcmk_list list = {0};
 
-    if (look->item->kind != MU_RESOURCE_PRIMITIVE) {
+    if (ctx->item->kind != MU_RESOURCE_PRIMITIVE) {
         return MU_PCMK_UNIMPLEMENTED;
     }
     if (context.resource != MU_CONFIG_NONE) {
-        mu_params_resolve_values(look->arena, &context, task,
+        mu_params_resolve_values(ctx->arena, &context, task,
                                  params.interval_ms, &params);
     }
-    pairs_merge(look->arena, &all, overrides->all.items, overrides->all.count);
-    pairs_merge(look->arena, &all, params.params, params.params_count);
+    pairs_merge(ctx->arena, &all, overrides->all.items, overrides->all.count);
+    pairs_merge(ctx->arena, &all, params.params, params.params_count);
     params.params = all.all.items;
     params.params_count = (uint32_t)all.all.count;
-    params.timeout_ms = override_ms(look, timeout_name, params.timeout_ms - params.extension_ms);
+    params.timeout_ms = override_ms(ctx, timeout_name, params.timeout_ms - params.extension_ms);
     params.extension_ms = 0;
     for (size_t i = 0; i < (last && last->digest_restart ? 3U : 2U); i++) {
-        *mu_vec_add(look->arena, &list.items) =
-            digest_make(look, &digests[i], &params);
+        *mu_vec_add(ctx->arena, &list.items) =
+            digest_make(ctx, &digests[i], &params);
     }
-    digests_print(look, task, params.interval_ms, &list);
+    digests_print(ctx, task, params.interval_ms, &list);
     return MU_PCMK_OK;
 }

@@ -189,7 +189,7 @@ is_ready(const struct execution *execution, const struct mu_action *action)
 
 /* What was in flight on a running cluster ends with the plan. */
 static void
-flights_remove(struct mu_doc *doc)
+pending_ops_remove(struct mu_doc *doc)
 {
     struct mu_doc_element *status =
         mu_doc_edit(doc, mu_doc_first_named(mu_doc_root(doc), "status"));
@@ -228,7 +228,7 @@ mu_pcmk_execute(struct mu_pcmk_simulation *simulation,
     for (uint32_t i = 0; i < count; i++) {
         order[plan->actions[i].listed] = i;
     }
-    flights_remove(simulation->doc);
+    pending_ops_remove(simulation->doc);
     for (bool has_run = true; has_run;) {
         has_run = false;
         for (size_t i = 0; i < count; i++) {

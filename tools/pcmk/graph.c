@@ -62,7 +62,7 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
 
 /* What the agent is told besides its parameters. */
 static void
-told_add(struct mu_arena *arena, struct mu_doc_element *parent,
+meta_attributes_add(struct mu_arena *arena, struct mu_doc_element *parent,
          const struct mu_action *action)
 {
     struct mu_doc_element *attributes = mu_doc_add(parent, "attributes");
@@ -102,7 +102,7 @@ mu_pcmk_graph_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                     action->agent.class_name, "provider",
                                     action->agent.provider, "type",
                                     action->agent.type));
-            told_add(arena, one, action);
+            meta_attributes_add(arena, one, action);
         }
         inputs = mu_doc_add(synapse, "inputs");
         for (uint32_t j = 0; j < action->after_count; j++) {

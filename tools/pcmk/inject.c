@@ -19,7 +19,7 @@ root_of(struct mu_pcmk_simulation *simulation)
 
 /* Sets attributes; null values are left out. */
 static void
-set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *element,
+attributes_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *element,
     const char *const *pairs)
 {
     for (; pairs[0]; pairs += 2) {
@@ -92,7 +92,7 @@ mu_pcmk_inject_parse(struct mu_arena *arena, const char *text,
 void
 mu_pcmk_inject_quorum(struct mu_pcmk_simulation *simulation, const char *value)
 {
-    set(simulation, root_of(simulation), MU_XML_PAIRS("have-quorum", value));
+    attributes_set(simulation, root_of(simulation), MU_XML_PAIRS("have-quorum", value));
     commit(simulation, false);
 }
 
@@ -111,7 +111,7 @@ mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation,
             mu_doc_ensure_child(options, "cluster_property_set", "cib-bootstrap-options"), "nvpair",
             "cib-bootstrap-options-have-watchdog");
     }
-    set(simulation, pair, MU_XML_PAIRS("name", "have-watchdog", "value", value));
+    attributes_set(simulation, pair, MU_XML_PAIRS("name", "have-watchdog", "value", value));
     commit(simulation, true);
 }
 
@@ -122,7 +122,7 @@ mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ticket,
     struct mu_doc_element *tickets = part_get(
         part_get(root_of(simulation), "status", NULL), "tickets", NULL);
 
-    set(simulation, mu_doc_ensure_child(tickets, "ticket_state", ticket),
+    attributes_set(simulation, mu_doc_ensure_child(tickets, "ticket_state", ticket),
         MU_XML_PAIRS(name, value ? "true" : "false"));
     commit(simulation, false);
 }
@@ -174,18 +174,18 @@ state_get(struct mu_pcmk_simulation *simulation, const char *name)
     }
     if (!node && is_implied(simulation, name)) {
         state = state ? state : mu_doc_ensure_child(status, "node_state", name);
-        set(simulation, state, MU_XML_PAIRS("uname", name, "remote_node", "true"));
+        attributes_set(simulation, state, MU_XML_PAIRS("uname", name, "remote_node", "true"));
         commit(simulation, false);
         return state;
     }
     if (!node && simulation->adds_nodes) {
         node = mu_doc_add(nodes, "node");
-        set(simulation, node, MU_XML_PAIRS("id", name, "uname", name));
+        attributes_set(simulation, node, MU_XML_PAIRS("id", name, "uname", name));
         commit(simulation, true);
     }
     if (!state && node) {
         state = mu_doc_ensure_child(status, "node_state", mu_doc_get(node, "id"));
-        set(simulation, state, MU_XML_PAIRS("uname", mu_doc_get(node, "uname")));
+        attributes_set(simulation, state, MU_XML_PAIRS("uname", mu_doc_get(node, "uname")));
         commit(simulation, false);
     }
     return state;
@@ -215,7 +215,7 @@ mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
     if (!state) {
         return false;
     }
-    set(simulation, state,
+    attributes_set(simulation, state,
         MU_XML_PAIRS("in_ccm", event == MU_PCMK_NODE_UP ? "true" : "false", "crmd",
                      is_gone ? "offline" : "online", "join", join, "expected", join,
                      "crm-debug-origin",
@@ -297,7 +297,7 @@ entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
                                    call_id, operation->expected_rc);
     bool is_migration = strncmp(operation->task, "migrate_", 8) == 0;
 
-    set(simulation,
+    attributes_set(simulation,
         mu_doc_ensure_child(history, "lrm_rsc_op",
                             mu_text_make(arena, "%s_%s", operation->resource, suffix)),
         MU_XML_PAIRS(
@@ -388,7 +388,7 @@ mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
                       mu_classic_number(simulation->arena, simulation->now_s));
     }
     history = history_get(state, operation);
-    set(simulation, history,
+    attributes_set(simulation, history,
         MU_XML_PAIRS("class", operation->class_name, "provider", operation->provider, "type",
                      operation->type));
     entries_set(simulation, history, *operation);

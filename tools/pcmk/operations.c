@@ -7,10 +7,10 @@
 
 #include "base/value.h"
 #include "model/names.h"
-#include "model/peer_words.h"
+#include "model/pcmk_names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 struct entry {
@@ -47,7 +47,7 @@ entry_cmp(const void *left, const void *right)
 /* Returns the entry with which the present activity began; the count if the
  * resource has stopped since. */
 static size_t
-activity_begin(const struct history *history)
+last_start_find(const struct history *history)
 {
     ptrdiff_t start = -1;
     ptrdiff_t stop = -1;
@@ -78,25 +78,25 @@ activity_begin(const struct history *history)
 /* Of an anonymous clone, the history names no instance: the first one stands
  * for all. */
 static const struct mu_tree_item *
-item_of(const struct mu_pcmk_look *look, const struct history *history)
+item_of(const struct mu_pcmk_context *ctx, const struct history *history)
 {
-    return mu_pcmk_look_find(look, history->resource, false);
+    return mu_pcmk_context_find(ctx, history->resource, false);
 }
 
 static const char *
-entry_xml(const struct mu_pcmk_look *look, const struct history *history,
+entry_xml(const struct mu_pcmk_context *ctx, const struct history *history,
           const struct entry *entry, const char *const *words)
 {
-    const struct mu_tree_item *item = item_of(look, history);
+    const struct mu_tree_item *item = item_of(ctx, history);
     const char *agent = item ? item->agent : NULL;
     const char *colon = agent ? strchr(agent, ':') : NULL;
 
     if (colon && strncmp(agent, "ocf:", 4) != 0) {
-        agent = mu_text_make(look->arena, "%.*s:%s", (int)(colon - agent),
+        agent = mu_text_make(ctx->arena, "%.*s:%s", (int)(colon - agent),
                              agent, colon);
     }
     return mu_pcmk_xml_wrap(
-        look->arena, 2, "operation",
+        ctx->arena, 2, "operation",
         (const char *[]){"op", words[0], "node", history->node, "call",
                          mu_doc_get(entry->op, "call-id"), "rc",
                          mu_doc_get(entry->op, "rc-code"), "status", words[1],
@@ -108,23 +108,23 @@ entry_xml(const struct mu_pcmk_look *look, const struct history *history,
 }
 
 static const char *
-entry_text(const struct mu_pcmk_look *look, const struct history *history,
+entry_text(const struct mu_pcmk_context *ctx, const struct history *history,
            const struct entry *entry)
 {
-    const struct mu_tree_item *item = item_of(look, history);
+    const struct mu_tree_item *item = item_of(ctx, history);
     const struct mu_doc_element *op = entry->op;
     const char *const words[] = {
         text_of(op, mu_doc_get(op, "operation_key") ? "operation_key" : "id"),
-        mu_peer_words_status((enum mu_op_status)mu_value_number(mu_doc_get(op, "op-status"), -2)),
-        entry->time_s < 0 ? NULL : mu_classic_words_time(look->arena, entry->time_s * 1000)};
+        mu_pcmk_names_status((enum mu_op_status)mu_value_number(mu_doc_get(op, "op-status"), -2)),
+        entry->time_s < 0 ? NULL : mu_classic_words_time(ctx->arena, entry->time_s * 1000)};
     struct mu_text_buffer text;
 
-    if (look->is_xml) {
-        return entry_xml(look, history, entry, words);
+    if (ctx->is_xml) {
+        return entry_xml(ctx, history, entry, words);
     }
-    mu_text_buffer_init(&text, look->arena);
+    mu_text_buffer_init(&text, ctx->arena);
     if (item && item->kind == MU_RESOURCE_PRIMITIVE) {
-        mu_classic_resources_write_state(&look->classic, item, false, &text);
+        mu_classic_resources_write_state(&ctx->classic, item, false, &text);
     } else {
         mu_text_buffer_add(&text, "Unknown resource %s", history->resource);
     }
@@ -140,7 +140,7 @@ entry_text(const struct mu_pcmk_look *look, const struct history *history,
 }
 
 static void
-history_add(const struct mu_pcmk_look *look, const char *node,
+history_add(const struct mu_pcmk_context *ctx, const char *node,
             const struct mu_doc_element *resource, struct mu_pcmk_list *list)
 {
     struct history history = {.node = node,
@@ -148,62 +148,62 @@ history_add(const struct mu_pcmk_look *look, const char *node,
     const struct mu_doc_element *op =
         mu_doc_first_named(resource, "lrm_rsc_op");
 
-    if (!op || (look->call->resource &&
-                mu_text_casecmp(look->call->resource, history.resource) != 0)) {
+    if (!op || (ctx->call->resource &&
+                mu_text_casecmp(ctx->call->resource, history.resource) != 0)) {
         return;
     }
     for (size_t i = 0; op; op = mu_doc_next_named(op, "lrm_rsc_op")) {
         int64_t call = mu_value_number(mu_doc_get(op, "call-id"), -1);
 
-        *mu_vec_add(look->arena, &history.entries) =
+        *mu_vec_add(ctx->arena, &history.entries) =
             (struct entry){op, call < 0 ? INT64_MAX : call,
                            mu_value_number(mu_doc_get(op, "last-rc-change"), -1), i++};
     }
     qsort(history.entries.items, history.entries.count, sizeof(struct entry),
           entry_cmp);
-    for (size_t i = look->call->what == 'O' ? activity_begin(&history) : 0;
+    for (size_t i = ctx->call->what == 'O' ? last_start_find(&history) : 0;
          i < history.entries.count; i++) {
-        *mu_vec_add(look->arena, &list->items) =
-            entry_text(look, &history, &history.entries.items[i]);
+        *mu_vec_add(ctx->arena, &list->items) =
+            entry_text(ctx, &history, &history.entries.items[i]);
     }
 }
 
 /* Without fencing, the history of a node that is down does not count. */
 static bool
-is_wanted(const struct mu_pcmk_look *look, const char *name)
+is_node_selected(const struct mu_pcmk_context *ctx, const char *name)
 {
-    uint32_t node = name ? mu_pcmk_look_find_node(look, name) : MU_CONFIG_NONE;
+    uint32_t node = name ? mu_pcmk_context_find_node(ctx, name) : MU_CONFIG_NONE;
 
     return node != MU_CONFIG_NONE &&
-           (look->node == MU_CONFIG_NONE || look->node == node) &&
-           (look->config->options.fencing_enabled ||
-            look->classic.plan->nodes_before[node].is_online);
+           (ctx->node == MU_CONFIG_NONE || ctx->node == node) &&
+           (ctx->config->options.fencing_enabled ||
+            ctx->classic.plan->nodes_before[node].is_online);
 }
 
 int
-mu_pcmk_operations_run(struct mu_pcmk_look *look)
+mu_pcmk_operations_run(struct mu_pcmk_context *ctx)
 {
     const struct mu_doc_element *status =
-        mu_doc_first_named(mu_pcmk_look_cib(look), "status");
+        mu_doc_first_named(mu_pcmk_context_cib(ctx), "status");
     struct mu_pcmk_list list = {.title = "Resource Operations"};
     const char *node = NULL;
 
     mu_xml_walk(one, status) {
         if (mu_doc_is(one, "node_state")) {
             node = mu_doc_get(one, "uname");
-            node = is_wanted(look, node) ? node : NULL;
+            node = is_node_selected(ctx, node) ? node : NULL;
         } else if (node && mu_doc_is(one, "lrm_resource")) {
-            history_add(look, node, one, &list);
+            history_add(ctx, node, one, &list);
         }
     }
-    if (list.items.count > 0 && look->is_xml) {
+    if (list.items.count > 0 && ctx->is_xml) {
         mu_output_xml("  <operations>\n");
         for (size_t i = 0; i < list.items.count; i++) {
             mu_output_xml(list.items.items[i]);
         }
         mu_output_xml("  </operations>\n");
     } else if (list.items.count > 0) {
-        mu_pcmk_list_print(look->tool, &list);
+        mu_pcmk_list_print(ctx->tool, &list);
     }
     return MU_PCMK_OK;
 }

@@ -130,7 +130,7 @@ section_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 }
 
 static bool
-is_of_node(const struct mu_pcmk_pairs *pairs)
+is_node_section(const struct mu_pcmk_pairs *pairs)
 {
     return !sections[pairs->section].set_id;
 }
@@ -141,7 +141,7 @@ owner_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 {
     const struct mu_doc_element *section = section_find(pairs, doc);
 
-    if (!section || !is_of_node(pairs)) {
+    if (!section || !is_node_section(pairs)) {
         return section;
     }
     return mu_doc_first_with(
@@ -153,7 +153,7 @@ owner_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 static const char *
 set_name(const struct mu_pcmk_pairs *pairs)
 {
-    return pairs->is_utilization && is_of_node(pairs)
+    return pairs->is_utilization && is_node_section(pairs)
                ? "utilization"
                : sections[pairs->section].set;
 }
@@ -203,7 +203,7 @@ mu_pcmk_pairs_by_id(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 const char *
 mu_pcmk_pairs_set_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena)
 {
-    if (pairs->set || !is_of_node(pairs)) {
+    if (pairs->set || !is_node_section(pairs)) {
         return pairs->set ? pairs->set : sections[pairs->section].set_id;
     }
     return mu_text_make(arena, "%s-%s%s", sections[pairs->section].name,
@@ -222,11 +222,11 @@ holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
     if (pairs->section == MU_PCMK_SECTION_STATUS) {
         return owner ? mu_doc_ensure_child(owner, "transient_attributes", pairs->node_id) : NULL;
     }
-    if (owner || !parent || (is_of_node(pairs) && !pairs->is_remote)) {
+    if (owner || !parent || (is_node_section(pairs) && !pairs->is_remote)) {
         return owner;
     }
     owner = mu_doc_ensure_child(parent, sections[pairs->section].name, NULL);
-    if (is_of_node(pairs)) {
+    if (is_node_section(pairs)) {
         owner = mu_xml_add(
             owner, "node",
             MU_XML_PAIRS("type", "remote", "id", pairs->node_id, "uname", pairs->node_id));

@@ -17,7 +17,7 @@
 #define ARENA_SIZE_MAX ((size_t)1 << 32)
 
 static int
-is_situation(const struct dirent *entry)
+is_xml_file(const struct dirent *entry)
 {
     const char *end = strrchr(entry->d_name, '.');
 
@@ -48,20 +48,20 @@ measure(struct mu_span xml, int64_t repeats)
 }
 
 int
-mu_pcmk_profile_run(struct mu_tool *tool, const char *folder, int64_t repeats)
+mu_pcmk_profile_run(struct mu_tool *tool, const char *directory, int64_t repeats)
 {
     struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_situation, alphasort);
+    int count = scandir(directory, &entries, is_xml_file, alphasort);
 
     if (count < 0) {
         (void)fprintf(
-            stderr, "crm_simulate: cannot read \"%s\" for --profile\n", folder);
+            stderr, "crm_simulate: cannot read \"%s\" for --profile\n", directory);
         return MU_PCMK_NOT_THERE;
     }
     (void)puts("Timings:");
     for (int i = 0; i < count; i++) {
         const char *path =
-            mu_text_make(&tool->arena, "%s/%s", folder, entries[i]->d_name);
+            mu_text_make(&tool->arena, "%s/%s", directory, entries[i]->d_name);
         double seconds = -1;
         size_t size = 0;
         char *text;

@@ -11,7 +11,7 @@
 #include "model/names.h"
 #include "tools/common/config/cib_file.h"
 #include "tools/pcmk/daemon.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 const struct option mu_pcmk_resource_options[] = {
@@ -86,7 +86,7 @@ enum {
     NEEDS_NODE = 1 << 1,
     NO_CIB = 1 << 2,      /* The command works without the CIB. */
     FINDS_ANON = 1 << 3,  /* --resource must exist. */
-    FINDS_ANY = 1 << 4,   /* Likewise; see mu_pcmk_look_find(). */
+    FINDS_ANY = 1 << 4,   /* Likewise; see mu_pcmk_context_find(). */
     NO_INSTANCE = 1 << 5, /* --resource must not be a clone's instance. */
     TAKES_OVERRIDES = 1 << 6,
     READS = NEEDS_RESOURCE | FINDS_ANON,
@@ -95,7 +95,7 @@ enum {
 };
 
 static int
-agents_run(struct mu_pcmk_look *look)
+agents_run(struct mu_pcmk_context *look)
 {
     const struct mu_pcmk_resource *call = look->call;
 
@@ -116,7 +116,7 @@ agents_run(struct mu_pcmk_look *look)
 static const struct command {
     int what;
     unsigned flags;
-    mu_pcmk_look_command *run;
+    mu_pcmk_context_command *run;
 } commands[] = {
     {'L', 0, mu_pcmk_query_list},
     {'l', 0, mu_pcmk_query_names},
@@ -317,22 +317,22 @@ call_check(const struct mu_pcmk_resource *call)
 }
 
 static int
-item_find(struct mu_pcmk_look *look, const struct command *command)
+item_find(struct mu_pcmk_context *look, const struct command *command)
 {
     const char *id = look->call->resource;
     const struct mu_tree_item *item =
-        mu_pcmk_look_find(look, id, command->flags & FINDS_ANY);
+        mu_pcmk_context_find(look, id, command->flags & FINDS_ANY);
 
     look->item = item;
     /* The daemon knows the history of resources that are removed and stopped.
      */
     if (!item && (look->tool->file || command->run != mu_pcmk_cleanup_run)) {
-        return mu_pcmk_look_fail(look, MU_PCMK_NOT_THERE,
+        return mu_pcmk_context_fail(look, MU_PCMK_NOT_THERE,
                                  "Resource '%s' not found", id);
     }
     if (item && (command->flags & NO_INSTANCE) && strchr(id, ':') &&
         item->parent && item->parent->kind == MU_RESOURCE_CLONE) {
-        return mu_pcmk_look_fail(
+        return mu_pcmk_context_fail(
             look, MU_PCMK_INVALID_PARAM,
             "Cannot operate on clone resource instance '%s'", id);
     }
@@ -340,7 +340,7 @@ item_find(struct mu_pcmk_look *look, const struct command *command)
 }
 
 static int
-look_open(struct mu_pcmk_look *look, const struct command *command,
+look_open(struct mu_pcmk_context *look, const struct command *command,
           json_t **ret_answer)
 {
     const struct mu_pcmk_resource *call = look->call;
@@ -364,9 +364,9 @@ look_open(struct mu_pcmk_look *look, const struct command *command,
         code = item_find(look, command);
     }
     if (!code && call->node) {
-        look->node = mu_pcmk_look_find_node(look, call->node);
+        look->node = mu_pcmk_context_find_node(look, call->node);
         if (look->node == MU_CONFIG_NONE) {
-            return mu_pcmk_look_fail(look, MU_PCMK_NOT_THERE,
+            return mu_pcmk_context_fail(look, MU_PCMK_NOT_THERE,
                                      "Node '%s' not found", call->node);
         }
     }
@@ -378,7 +378,7 @@ mu_pcmk_resource_perform(struct mu_tool *tool,
                          const struct mu_pcmk_resource *call)
 {
     const struct command *command = command_of(call->what);
-    struct mu_pcmk_look look = {.tool = tool,
+    struct mu_pcmk_context look = {.tool = tool,
                                 .arena = &tool->arena,
                                 .call = call,
                                 .node = MU_CONFIG_NONE,

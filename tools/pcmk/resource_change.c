@@ -13,21 +13,21 @@ attempt_make(struct mu_cib_edit *edit, void *context)
     struct attempt *attempt = context;
 
     attempt->change.edit = edit;
-    mu_text_buffer_init(&attempt->change.said, attempt->change.look->arena);
+    mu_text_buffer_init(&attempt->change.messages, attempt->change.ctx->arena);
     attempt->code = attempt->function(&attempt->change);
     return attempt->code ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
 
 int
-mu_pcmk_change_run(struct mu_pcmk_look *look, mu_pcmk_change_function *function,
+mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *function,
                    const void *context)
 {
-    struct attempt attempt = {.change = {.look = look, .context = context},
+    struct attempt attempt = {.change = {.ctx = ctx, .context = context},
                               .function = function};
-    int code = mu_cib_edit_run(look->tool, attempt_make, &attempt);
+    int code = mu_cib_edit_run(ctx->tool, attempt_make, &attempt);
 
-    if (attempt.change.said.data && (!code || attempt.code)) {
-        mu_pcmk_look_info(look, "%s", attempt.change.said.data + 1);
+    if (attempt.change.messages.data && (!code || attempt.code)) {
+        mu_pcmk_context_info(ctx, "%s", attempt.change.messages.data + 1);
     }
     return attempt.code             ? attempt.code
            : code == MU_TOOL_FAILED ? MU_PCMK_INVALID
@@ -37,19 +37,19 @@ mu_pcmk_change_run(struct mu_pcmk_look *look, mu_pcmk_change_function *function,
 int
 mu_pcmk_change_step(struct mu_pcmk_change *change)
 {
-    return change->look->tool->file
+    return change->ctx->tool->file
                ? mu_pcmk_exit_of(mu_cib_edit_commit(change->edit))
                : MU_PCMK_OK;
 }
 
 void
-mu_pcmk_change_say(struct mu_pcmk_change *change, const char *format, ...)
+mu_pcmk_change_add_message(struct mu_pcmk_change *change, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    mu_text_buffer_add(&change->said, "\n%s",
-                       mu_text_vmake(change->look->arena, format, args));
+    mu_text_buffer_add(&change->messages, "\n%s",
+                       mu_text_vmake(change->ctx->arena, format, args));
     va_end(args);
 }
 
@@ -58,5 +58,5 @@ mu_pcmk_change_element(struct mu_pcmk_change *change, const char *id)
 {
     struct mu_doc *doc = change->edit->doc;
 
-    return mu_doc_edit(doc, mu_pcmk_look_element(mu_doc_root(doc), id));
+    return mu_doc_edit(doc, mu_pcmk_context_element(mu_doc_root(doc), id));
 }

@@ -9,13 +9,13 @@
  * Pacemaker. A cluster gets all steps as one revision, or none. */
 
 #include "tools/common/config/cib_edit.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 
 struct mu_pcmk_change {
-    struct mu_pcmk_look *look;
+    struct mu_pcmk_context *ctx;
     struct mu_cib_edit *edit;
     const void *context;
-    struct mu_text_buffer said;
+    struct mu_text_buffer messages;
 };
 
 /* Edits 'change->edit->doc'; may be called again. Returns an exit code of
@@ -24,15 +24,15 @@ typedef int mu_pcmk_change_function(struct mu_pcmk_change *change);
 
 /* Makes a change and prints what it reported. Returns an exit code of
  * Pacemaker. */
-int mu_pcmk_change_run(struct mu_pcmk_look *look,
+int mu_pcmk_change_run(struct mu_pcmk_context *ctx,
                        mu_pcmk_change_function *function, const void *context);
 
 /* Ends a step. Returns an exit code of Pacemaker. */
 MU_NODISCARD int mu_pcmk_change_step(struct mu_pcmk_change *change);
 
-/* Reports a line, as mu_pcmk_look_info() would. */
+/* Reports a line, as mu_pcmk_context_info() would. */
 MU_PRINTF(2, 3)
-void mu_pcmk_change_say(struct mu_pcmk_change *change, const char *format, ...);
+void mu_pcmk_change_add_message(struct mu_pcmk_change *change, const char *format, ...);
 
 /* Returns the element of a resource for editing, or null. */
 struct mu_doc_element *mu_pcmk_change_element(struct mu_pcmk_change *change,

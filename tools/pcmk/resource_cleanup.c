@@ -7,34 +7,34 @@
 #include "model/failcount.h"
 #include "tools/common/client/request.h"
 #include "tools/pcmk/hash_order.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 enum { REPLY_MS = 60000 };
 
 static int
-request_send(struct mu_pcmk_look *look, const char *request,
+request_send(struct mu_pcmk_context *ctx, const char *request,
              const char *resource, uint32_t node)
 {
-    look->tool->timeout_ms =
-        look->call->timeout_ms > 0 ? look->call->timeout_ms : REPLY_MS;
+    ctx->tool->timeout_ms =
+        ctx->call->timeout_ms > 0 ? ctx->call->timeout_ms : REPLY_MS;
     return mu_pcmk_exit_of(mu_request_send(
-        look->tool, request,
+        ctx->tool, request,
         (const char *[]){"resource", resource, "node",
                          node == MU_CONFIG_NONE ? NULL
-                                                   : mu_pcmk_look_node(look, node),
+                                                   : mu_pcmk_context_node_name(ctx, node),
                          NULL}));
 }
 
 /* Tells whether the history on 'node' is that of 'item'. */
 static bool
-is_known_on(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+is_known_on(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
             uint32_t node)
 {
-    const struct mu_status_node *one = &look->status->nodes[node];
+    const struct mu_status_node *one = &ctx->status->nodes[node];
 
     if (strcmp(item->name, item->resource) != 0) {
-        return mu_pcmk_look_is_on(item, node);
+        return mu_pcmk_is_active_on(item, node);
     }
     for (uint32_t i = 0; i < one->resources_count; i++) {
         if (strcmp(one->resources[i].id, item->resource) == 0) {
@@ -47,50 +47,50 @@ is_known_on(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
 /* Returns IDs and names of the nodes where 'item' is cleaned up: that of the
  * call, or those that have its history, or else all. */
 static struct mu_pcmk_pairs
-nodes_of(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+nodes_of(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     struct mu_pcmk_pairs nodes = {0};
     bool has_history = false;
 
-    for (uint32_t i = 0; i < look->status->nodes_count; i++) {
-        has_history |= is_known_on(look, item, i);
+    for (uint32_t i = 0; i < ctx->status->nodes_count; i++) {
+        has_history |= is_known_on(ctx, item, i);
     }
-    for (uint32_t i = 0; i < look->status->nodes_count; i++) {
-        const struct mu_status_node *node = &look->status->nodes[i];
+    for (uint32_t i = 0; i < ctx->status->nodes_count; i++) {
+        const struct mu_status_node *node = &ctx->status->nodes[i];
 
-        if (look->node != MU_CONFIG_NONE
-                ? look->node == i
-                : look->classic.plan->nodes_before[i].is_online &&
+        if (ctx->node != MU_CONFIG_NONE
+                ? ctx->node == i
+                : ctx->classic.plan->nodes_before[i].is_online &&
                       (has_history
-                           ? is_known_on(look, item, i)
-                           : look->call->is_forced ||
-                                 look->config->options.symmetric_cluster)) {
-            *mu_vec_add(look->arena, &nodes.all) =
+                           ? is_known_on(ctx, item, i)
+                           : ctx->call->is_forced ||
+                                 ctx->config->options.symmetric_cluster)) {
+            *mu_vec_add(ctx->arena, &nodes.all) =
                 (struct mu_pair){node->id ? node->id : node->name, node->name};
         }
     }
-    if (has_history || !look->call->is_forced) {
-        mu_pcmk_hash_order(look->arena, nodes.all.items, nodes.all.count);
+    if (has_history || !ctx->call->is_forced) {
+        mu_pcmk_hash_order(ctx->arena, nodes.all.items, nodes.all.count);
     }
     return nodes;
 }
 
 static void
-cleaned_report(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
-    const struct mu_pcmk_pairs nodes = nodes_of(look, item);
+    const struct mu_pcmk_pairs nodes = nodes_of(ctx, item);
 
     for (size_t i = nodes.all.count; i-- > 0;) {
         const char *node =
-            look->call->node ? look->call->node : nodes.all.items[i].value;
+            ctx->call->node ? ctx->call->node : nodes.all.items[i].value;
 
-        if (look->tool->file) {
+        if (ctx->tool->file) {
             mu_pcmk_result_complain(
-                look->tool,
+                ctx->tool,
                 "Dry run: skipping clean-up of %s on %s due to CIB_file",
                 item->name, node);
         } else {
-            mu_pcmk_look_info(look, "Cleaned up %s on %s", item->name, node);
+            mu_pcmk_context_info(ctx, "Cleaned up %s on %s", item->name, node);
         }
     }
 }
@@ -98,12 +98,12 @@ cleaned_report(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
 /* Clears the failures of the call's operation of one resource on a node. The
  * daemon clears all of that resource there, so nothing else may have failed. */
 static int
-operation_clean(struct mu_pcmk_look *look, const struct mu_tree_item *item,
+operation_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
                 uint32_t node, int64_t interval_ms)
 {
-    const struct mu_status_node *one = &look->status->nodes[node];
+    const struct mu_status_node *one = &ctx->status->nodes[node];
     const struct mu_op any = {item->resource, NULL, -1};
-    const struct mu_op meant = {item->resource, look->call->operation,
+    const struct mu_op meant = {item->resource, ctx->call->operation,
                                           interval_ms};
     const char *other = NULL;
     bool has_failed = false;
@@ -121,28 +121,28 @@ operation_clean(struct mu_pcmk_look *look, const struct mu_tree_item *item,
         }
     }
     if (has_failed && other) {
-        return mu_pcmk_look_fail(look, MU_PCMK_ERROR,
+        return mu_pcmk_context_fail(ctx, MU_PCMK_ERROR,
                                  "%s on node %s would be cleared as well; omit "
                                  "--operation to clear all failures",
                                  other, one->name);
     }
-    return has_failed ? request_send(look, "cleanup", item->id, node)
+    return has_failed ? request_send(ctx, "cleanup", item->id, node)
                       : MU_PCMK_OK;
 }
 
 static int
-operations_clean(struct mu_pcmk_look *look, const struct mu_tree_item *top)
+operations_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *top)
 {
-    const struct mu_tree *tree = &look->classic.tree;
+    const struct mu_tree *tree = &ctx->classic.tree;
     int64_t interval_ms = 0;
     int code = MU_PCMK_OK;
 
-    if (look->call->interval &&
-        mu_text_parse_user_duration(look->call->interval, &interval_ms)) {
-        return mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+    if (ctx->call->interval &&
+        mu_text_parse_user_duration(ctx->call->interval, &interval_ms)) {
+        return mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
                                  "Invalid interval '%s'; expected a duration "
                                  "such as 10s",
-                                 look->call->interval);
+                                 ctx->call->interval);
     }
     for (size_t i = 0; i < tree->rows.count; i++) {
         const struct mu_tree_item *item = tree->rows.items[i];
@@ -154,9 +154,9 @@ operations_clean(struct mu_pcmk_look *look, const struct mu_tree_item *top)
         if (!around || item->kind != MU_RESOURCE_PRIMITIVE) {
             continue;
         }
-        for (uint32_t j = 0; j < look->status->nodes_count && !code; j++) {
-            if (look->node == MU_CONFIG_NONE || look->node == j) {
-                code = operation_clean(look, item, j, interval_ms);
+        for (uint32_t j = 0; j < ctx->status->nodes_count && !code; j++) {
+            if (ctx->node == MU_CONFIG_NONE || ctx->node == j) {
+                code = operation_clean(ctx, item, j, interval_ms);
             }
         }
     }
@@ -164,24 +164,24 @@ operations_clean(struct mu_pcmk_look *look, const struct mu_tree_item *top)
 }
 
 int
-mu_pcmk_cleanup_run(struct mu_pcmk_look *look)
+mu_pcmk_cleanup_run(struct mu_pcmk_context *ctx)
 {
-    const struct mu_pcmk_resource *call = look->call;
-    const struct mu_tree_item *item = look->item && !call->is_forced
-                                          ? mu_pcmk_look_top(look->item)
-                                          : look->item;
+    const struct mu_pcmk_resource *call = ctx->call;
+    const struct mu_tree_item *item = ctx->item && !call->is_forced
+                                          ? mu_pcmk_context_top(ctx->item)
+                                          : ctx->item;
     const char *nodes = call->node ? call->node : "all nodes";
     int code = MU_PCMK_OK;
 
-    if (!look->tool->file) {
+    if (!ctx->tool->file) {
         code =
             call->what == 'C' && call->operation && (item || !call->resource)
-                ? operations_clean(look, item)
-                : request_send(look, call->what == 'C' ? "cleanup" : "refresh",
-                               item ? item->id : call->resource, look->node);
+                ? operations_clean(ctx, item)
+                : request_send(ctx, call->what == 'C' ? "cleanup" : "refresh",
+                               item ? item->id : call->resource, ctx->node);
     }
     if (code == MU_PCMK_ERROR && call->resource && !item) {
-        return mu_pcmk_look_fail(look, MU_PCMK_NOT_THERE, "Resource '%s' not found",
+        return mu_pcmk_context_fail(ctx, MU_PCMK_NOT_THERE, "Resource '%s' not found",
                                  call->resource);
     }
     if (code) {
@@ -189,19 +189,19 @@ mu_pcmk_cleanup_run(struct mu_pcmk_look *look)
     }
     if (item) {
         for (const struct mu_tree_item *one = item; one;
-             one = mu_pcmk_look_walk(one, item)) {
+             one = mu_pcmk_context_walk(one, item)) {
             if (one->kind == MU_RESOURCE_PRIMITIVE) {
-                cleaned_report(look, one);
+                cleaned_report(ctx, one);
             }
         }
         if (!call->is_quiet) {
-            mu_pcmk_why_check(look, item);
+            mu_pcmk_why_check(ctx, item);
         }
-    } else if (look->tool->file) {
-        mu_pcmk_look_info(
-            look, "Dry run: skipping clean-up of %s due to CIB_file", nodes);
+    } else if (ctx->tool->file) {
+        mu_pcmk_context_info(
+            ctx, "Dry run: skipping clean-up of %s due to CIB_file", nodes);
     } else {
-        mu_pcmk_look_info(look, "Cleaned up %s on %s",
+        mu_pcmk_context_info(ctx, "Cleaned up %s on %s",
                           call->resource ? call->resource : "all resources",
                           nodes);
     }
@@ -209,11 +209,11 @@ mu_pcmk_cleanup_run(struct mu_pcmk_look *look)
 }
 
 int
-mu_pcmk_cleanup_fail(struct mu_pcmk_look *look)
+mu_pcmk_cleanup_fail(struct mu_pcmk_context *ctx)
 {
-    return look->tool->file
-               ? mu_pcmk_look_fail(look, MU_PCMK_NOT_CONNECTED,
+    return ctx->tool->file
+               ? mu_pcmk_context_fail(ctx, MU_PCMK_NOT_CONNECTED,
                                    "--fail requires a cluster; unset CIB_file "
                                    "and CIB_shadow")
-               : request_send(look, "fail", look->call->resource, look->node);
+               : request_send(ctx, "fail", ctx->call->resource, ctx->node);
 }

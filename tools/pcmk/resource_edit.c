@@ -28,7 +28,7 @@ struct targets {
 };
 
 static bool
-fits(const char *wanted, const char *value)
+value_matches(const char *wanted, const char *value)
 {
     return !wanted || mu_text_equal_or_null(wanted, value);
 }
@@ -40,11 +40,11 @@ is_selected(const struct mu_doc_element *pair,
 {
     const struct mu_doc_element *set = mu_doc_parent(pair);
 
-    return mu_doc_is(pair, "nvpair") && fits(name, mu_doc_get(pair, "name")) &&
-           fits(selector->pair_id, mu_doc_get(pair, "id")) &&
+    return mu_doc_is(pair, "nvpair") && value_matches(name, mu_doc_get(pair, "name")) &&
+           value_matches(selector->pair_id, mu_doc_get(pair, "id")) &&
            (!selector->set_tag ||
             (mu_doc_parent(set) == owner && mu_doc_is(set, selector->set_tag) &&
-             fits(selector->set_id, mu_doc_get(set, "id"))));
+             value_matches(selector->set_id, mu_doc_get(set, "id"))));
 }
 
 /* Finds the one nvpair of the call's name; without a kind of set, anywhere in
@@ -53,9 +53,9 @@ static int
 pair_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
           const struct selector *selector, struct mu_doc_element **ret_pair)
 {
-    const char *name = change->look->call->argument;
+    const char *name = change->ctx->call->argument;
     struct mu_doc_element *owner =
-        mu_pcmk_change_element(change, mu_pcmk_look_base(change->look, item));
+        mu_pcmk_change_element(change, mu_pcmk_context_base(change->ctx, item));
     MU_VEC(struct mu_pair) found = {0}; /* IDs and values. */
 
     *ret_pair = NULL;
@@ -63,21 +63,21 @@ pair_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
          one = mu_doc_walk(one, owner)) {
         if (is_selected(one, owner, selector, name)) {
             *ret_pair = one;
-            *mu_vec_add(change->look->arena, &found) = (struct mu_pair){
+            *mu_vec_add(change->ctx->arena, &found) = (struct mu_pair){
                 mu_doc_get(one, "id"), mu_doc_get(one, "value")};
         }
     }
     if (found.count <= 1) {
         return *ret_pair ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
     }
-    mu_pcmk_change_say(change, "Multiple attributes match name=%s", name);
+    mu_pcmk_change_add_message(change, "Multiple attributes match name=%s", name);
     for (size_t i = 0; i < found.count; i++) {
-        mu_pcmk_change_say(change, "  Value: %s \t(id=%s)",
+        mu_pcmk_change_add_message(change, "  Value: %s \t(id=%s)",
                            found.items[i].value ? found.items[i].value
                                                 : "(null)",
                            found.items[i].name);
     }
-    mu_pcmk_change_say(change, "%s", "");
+    mu_pcmk_change_add_message(change, "%s", "");
     return MU_PCMK_MULTIPLE;
 }
 
@@ -95,8 +95,8 @@ static void
 ambiguity_report(struct mu_pcmk_change *change, const struct mu_tree_item *item,
                  const struct selector *selector)
 {
-    if (!selector->pair_id && !change->look->call->is_forced) {
-        (void)has_pair(change, mu_pcmk_look_top(item), &(struct selector){0});
+    if (!selector->pair_id && !change->ctx->call->is_forced) {
+        (void)has_pair(change, mu_pcmk_context_top(item), &(struct selector){0});
     }
 }
 
@@ -112,7 +112,7 @@ members_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
                        member->number != MU_CONFIG_NONE && member->number > 0;
 
         if (!is_copy && has_pair(change, member, selector)) {
-            mu_vec_add(change->look->arena, &targets->all)->item = member;
+            mu_vec_add(change->ctx->arena, &targets->all)->item = member;
         }
     }
 }
@@ -123,21 +123,21 @@ static struct targets
 targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
              const struct selector *selector, const char *verb)
 {
-    const struct mu_pcmk_look *look = change->look;
-    const char *name = look->call->argument;
-    const char *asked = item == look->item ? look->call->resource : item->name;
+    const struct mu_pcmk_context *ctx = change->ctx;
+    const char *name = ctx->call->argument;
+    const char *asked = item == ctx->item ? ctx->call->resource : item->name;
     const struct mu_tree_item *child =
         item->children.count > 0 ? item->children.items[0] : NULL;
     struct targets targets = {0};
 
-    if (look->call->is_forced) {
-        mu_vec_add(look->arena, &targets.all)->item = item;
+    if (ctx->call->is_forced) {
+        mu_vec_add(ctx->arena, &targets.all)->item = item;
         return targets;
     }
     if (item->parent && item->parent->kind == MU_RESOURCE_CLONE) {
         if (strchr(asked, ':') || !has_pair(change, item, selector)) {
             item = item->parent;
-            mu_pcmk_change_say(
+            mu_pcmk_change_add_message(
                 change, "Performing %s of '%s' on '%s', the parent of '%s'",
                 verb, name, item->name, asked);
         }
@@ -145,17 +145,17 @@ targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
         if (child->kind == MU_RESOURCE_PRIMITIVE &&
             has_pair(change, child, selector)) {
             item = child;
-            mu_pcmk_change_say(change,
+            mu_pcmk_change_add_message(change,
                                "A value for '%s' already exists in child '%s', "
                                "performing %s on that instead of '%s'",
-                               name, mu_pcmk_look_base(look, child), verb,
+                               name, mu_pcmk_context_base(ctx, child), verb,
                                asked);
         }
     } else {
         members_add(change, item, selector, &targets);
         (void)has_pair(change, item, selector);
     }
-    mu_vec_add(look->arena, &targets.all)->item = item;
+    mu_vec_add(ctx->arena, &targets.all)->item = item;
     return targets;
 }
 
@@ -163,9 +163,9 @@ static int
 pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
          const struct selector *selector)
 {
-    const struct mu_pcmk_resource *call = change->look->call;
-    struct mu_arena *arena = change->look->arena;
-    const char *id = mu_pcmk_look_base(change->look, item);
+    const struct mu_pcmk_resource *call = change->ctx->call;
+    struct mu_arena *arena = change->ctx->arena;
+    const char *id = mu_pcmk_context_base(change->ctx, item);
     struct mu_doc_element *owner = mu_pcmk_change_element(change, id);
     const char *set_id = selector->set_id;
     struct mu_doc_element *pair;
@@ -190,7 +190,7 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
                                                 : mu_doc_get(pair, "id"));
     code = mu_pcmk_change_step(change);
     if (!code) {
-        mu_pcmk_change_say(change, "Set %s%s%s name=%s value=%s", id,
+        mu_pcmk_change_add_message(change, "Set %s%s%s name=%s value=%s", id,
                            set_id ? " set=" : "", set_id ? set_id : "",
                            call->argument, call->value);
     }
@@ -201,23 +201,23 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 static int
 meta_clash_check(struct mu_pcmk_change *change, const struct selector *selector)
 {
-    const struct mu_pcmk_look *look = change->look;
-    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
+    const struct mu_pcmk_context *ctx = change->ctx;
+    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
     const struct selector meta = {"meta_attributes", selector->set_id,
                                   selector->pair_id};
     struct mu_doc_element *pair;
 
-    if (look->call->is_forced || pair_find(change, top, &meta, &pair)) {
+    if (ctx->call->is_forced || pair_find(change, top, &meta, &pair)) {
         return MU_PCMK_OK;
     }
-    if (!look->call->is_quiet) {
+    if (!ctx->call->is_quiet) {
         mu_pcmk_result_complain(
-            look->tool,
+            ctx->tool,
             "WARNING: There is already a meta attribute for "
             "'%s' called '%s' (id=%s)",
-            top->name, look->call->argument, mu_doc_get(pair, "id"));
+            top->name, ctx->call->argument, mu_doc_get(pair, "id"));
         mu_pcmk_result_complain(
-            look->tool,
+            ctx->tool,
             "         Delete '%s' first or use the force option to override",
             mu_doc_get(pair, "id"));
     }
@@ -235,7 +235,7 @@ targets_push(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     ambiguity_report(change, item, selector);
     targets = targets_find(change, item, selector, "update");
     for (size_t i = targets.all.count; i-- > 0;) {
-        *mu_vec_add(change->look->arena, &stack->all) = targets.all.items[i];
+        *mu_vec_add(change->ctx->arena, &stack->all) = targets.all.items[i];
         if (selector->set_id || selector->pair_id) {
             break;
         }
@@ -244,19 +244,19 @@ targets_push(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 
 /* Likewise what is colocated with 'item'. */
 static void
-dependents_push(const struct mu_pcmk_look *look,
+dependents_push(const struct mu_pcmk_context *ctx,
                 const struct mu_tree_item *item, struct targets *stack)
 {
     const struct mu_pcmk_colocations pairs =
-        mu_pcmk_constraints_colocations(look, item->index, true);
+        mu_pcmk_constraints_colocations(ctx, item->index, true);
 
     for (size_t i = pairs.all.count; i-- > 0;) {
-        const struct mu_tree_item *dependent = mu_pcmk_look_find(
-            look, look->config->resources[pairs.all.items[i].dependent].id,
+        const struct mu_tree_item *dependent = mu_pcmk_context_find(
+            ctx, ctx->config->resources[pairs.all.items[i].dependent].id,
             true);
 
         if (dependent && pairs.all.items[i].score > 0) {
-            *mu_vec_add(look->arena, &stack->all) =
+            *mu_vec_add(ctx->arena, &stack->all) =
                 (struct target){dependent, true};
         }
     }
@@ -265,20 +265,20 @@ dependents_push(const struct mu_pcmk_look *look,
 static int
 parameter_set(struct mu_pcmk_change *change)
 {
-    const struct mu_pcmk_look *look = change->look;
-    const struct mu_pcmk_resource *call = look->call;
+    const struct mu_pcmk_context *ctx = change->ctx;
+    const struct mu_pcmk_resource *call = ctx->call;
     struct selector selector = {call->set_tag, call->set_id, call->pair_id};
     bool *is_done =
-        mu_arena_new(look->arena, bool, look->config->resources_count + 1);
+        mu_arena_new(ctx->arena, bool, ctx->config->resources_count + 1);
     struct targets stack = {0};
     int code = MU_PCMK_OK;
 
     if (strcmp(call->set_tag, "instance_attributes") == 0) {
-        ambiguity_report(change, look->item, &selector);
+        ambiguity_report(change, ctx->item, &selector);
         code = meta_clash_check(change, &selector);
-        return code ? code : pair_set(change, look->item, &selector);
+        return code ? code : pair_set(change, ctx->item, &selector);
     }
-    targets_push(change, look->item, &selector, &stack);
+    targets_push(change, ctx->item, &selector, &stack);
     while (stack.all.count > 0 && !code) {
         const struct target target = stack.all.items[--stack.all.count];
 
@@ -288,7 +288,7 @@ parameter_set(struct mu_pcmk_change *change)
             if (!code && call->is_recursive &&
                 strcmp(call->set_tag, "meta_attributes") == 0) {
                 is_done[target.item->index] = true;
-                dependents_push(look, target.item, &stack);
+                dependents_push(ctx, target.item, &stack);
             }
         } else if (!is_done[target.item->index]) {
             is_done[target.item->index] = true;
@@ -299,12 +299,12 @@ parameter_set(struct mu_pcmk_change *change)
 }
 
 int
-mu_pcmk_parameter_set(struct mu_pcmk_look *look)
+mu_pcmk_parameter_set(struct mu_pcmk_context *ctx)
 {
-    return look->call->value && *look->call->value
-               ? mu_pcmk_change_run(look, parameter_set, NULL)
-               : mu_pcmk_look_fail(
-                     look, MU_PCMK_USAGE,
+    return ctx->call->value && *ctx->call->value
+               ? mu_pcmk_change_run(ctx, parameter_set, NULL)
+               : mu_pcmk_context_fail(
+                     ctx, MU_PCMK_USAGE,
                      "You need to supply a value with the -v option");
 }
 
@@ -319,15 +319,15 @@ pair_delete(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     if (code) {
         return code == MU_PCMK_NOT_THERE ? MU_PCMK_OK : code;
     }
-    id = mu_arena_strdup(change->look->arena, mu_doc_get(pair, "id"));
+    id = mu_arena_strdup(change->ctx->arena, mu_doc_get(pair, "id"));
     mu_doc_remove(pair);
     code = mu_pcmk_change_step(change);
     if (!code) {
-        mu_pcmk_change_say(change, "Deleted '%s' option: id=%s%s%s name=%s",
-                           mu_pcmk_look_base(change->look, item), id,
+        mu_pcmk_change_add_message(change, "Deleted '%s' option: id=%s%s%s name=%s",
+                           mu_pcmk_context_base(change->ctx, item), id,
                            selector->set_id ? " set=" : "",
                            selector->set_id ? selector->set_id : "",
-                           change->look->call->argument);
+                           change->ctx->call->argument);
     }
     return code;
 }
@@ -335,17 +335,17 @@ pair_delete(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 static int
 parameter_delete(struct mu_pcmk_change *change)
 {
-    const struct mu_pcmk_look *look = change->look;
-    const struct selector selector = {look->call->set_tag, look->call->set_id,
-                                      look->call->pair_id};
+    const struct mu_pcmk_context *ctx = change->ctx;
+    const struct selector selector = {ctx->call->set_tag, ctx->call->set_id,
+                                      ctx->call->pair_id};
     struct targets targets;
     int code = MU_PCMK_OK;
 
-    ambiguity_report(change, look->item, &selector);
+    ambiguity_report(change, ctx->item, &selector);
     if (strcmp(selector.set_tag, "meta_attributes") != 0) {
-        return pair_delete(change, look->item, &selector);
+        return pair_delete(change, ctx->item, &selector);
     }
-    targets = targets_find(change, look->item, &selector, "delete");
+    targets = targets_find(change, ctx->item, &selector, "delete");
     for (size_t i = 0; i < targets.all.count && !code; i++) {
         code = pair_delete(change, targets.all.items[i].item, &selector);
     }
@@ -353,15 +353,15 @@ parameter_delete(struct mu_pcmk_change *change)
 }
 
 int
-mu_pcmk_parameter_delete(struct mu_pcmk_look *look)
+mu_pcmk_parameter_delete(struct mu_pcmk_context *ctx)
 {
-    return mu_pcmk_change_run(look, parameter_delete, NULL);
+    return mu_pcmk_change_run(ctx, parameter_delete, NULL);
 }
 
 static int
 element_change(struct mu_pcmk_change *change)
 {
-    const struct mu_pcmk_resource *call = change->look->call;
+    const struct mu_pcmk_resource *call = change->ctx->call;
     struct mu_doc_element *element =
         mu_pcmk_change_element(change, call->resource);
 
@@ -377,27 +377,27 @@ element_change(struct mu_pcmk_change *change)
 }
 
 int
-mu_pcmk_element_set(struct mu_pcmk_look *look)
+mu_pcmk_element_set(struct mu_pcmk_context *ctx)
 {
-    const struct mu_pcmk_resource *call = look->call;
+    const struct mu_pcmk_resource *call = ctx->call;
 
     if (!call->element || !call->value || !*call->value) {
-        return mu_pcmk_look_fail(look, MU_PCMK_NOT_THERE, "%s",
+        return mu_pcmk_context_fail(ctx, MU_PCMK_NOT_THERE, "%s",
                                  call->element
                                      ? "Must supply -v with new value"
                                      : "Must specify -t with resource type");
     }
     return mu_text_is_id(call->argument)
-               ? mu_pcmk_change_run(look, element_change, NULL)
+               ? mu_pcmk_change_run(ctx, element_change, NULL)
                : MU_PCMK_INVALID;
 }
 
 int
-mu_pcmk_element_delete(struct mu_pcmk_look *look)
+mu_pcmk_element_delete(struct mu_pcmk_context *ctx)
 {
-    return look->call->element
-               ? mu_pcmk_change_run(look, element_change, NULL)
-               : mu_pcmk_look_fail(
-                     look, MU_PCMK_NOT_THERE,
+    return ctx->call->element
+               ? mu_pcmk_change_run(ctx, element_change, NULL)
+               : mu_pcmk_context_fail(
+                     ctx, MU_PCMK_NOT_THERE,
                      "You need to specify a resource type with -t");
 }

@@ -7,13 +7,13 @@
 
 #include "sys/agent.h"
 #include "model/names.h"
-#include "model/peer_words.h"
+#include "model/pcmk_names.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/capture.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/pcmk/hash_order.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 enum { AGENT_MS = 20000, OUTPUT_SIZE_MAX = 1 << 20 };
@@ -46,27 +46,27 @@ host_make(const char *node)
 
 /* The agent's commands must work on the file that this one works on. */
 static char *const *
-variables_make(const struct mu_pcmk_look *look, char *const *usual)
+variables_make(const struct mu_pcmk_context *ctx, char *const *usual)
 {
     unsigned verbosity = mu_pcmk_result_verbosity();
     const char *const extra[][2] = {
-        {"OCF_CHECK_LEVEL", look->call->argument},
+        {"OCF_CHECK_LEVEL", ctx->call->argument},
         {"HA_debug", verbosity > 0 ? "1" : "0"},
         {"OCF_TRACE_RA", verbosity > 1 ? "1" : NULL},
         {"OCF_TRACE_FILE", "/dev/stderr"},
-        {"CIB_file", look->tool->file}};
+        {"CIB_file", ctx->tool->file}};
     MU_VEC(char *) all = {0};
 
     for (; *usual; usual++) {
-        *mu_vec_add(look->arena, &all) = *usual;
+        *mu_vec_add(ctx->arena, &all) = *usual;
     }
     for (size_t i = 0; i < sizeof(extra) / sizeof(extra[0]); i++) {
         if (extra[i][1]) {
-            *mu_vec_add(look->arena, &all) =
-                mu_text_make(look->arena, "%s=%s", extra[i][0], extra[i][1]);
+            *mu_vec_add(ctx->arena, &all) =
+                mu_text_make(ctx->arena, "%s=%s", extra[i][0], extra[i][1]);
         }
     }
-    *mu_vec_add(look->arena, &all) = NULL;
+    *mu_vec_add(ctx->arena, &all) = NULL;
     return all.items;
 }
 
@@ -84,22 +84,22 @@ reason_of(struct mu_arena *arena, const char *errors)
 }
 
 static void
-command_run(const struct mu_pcmk_look *look,
+command_run(const struct mu_pcmk_context *ctx,
             const struct mu_agent_command *command, struct work *work)
 {
     size_t size = 0;
     int error = mu_capture_run(
-        look->arena,
+        ctx->arena,
         &(struct mu_capture){.timeout_ms = work->request.timeout_ms,
                              .size_max = OUTPUT_SIZE_MAX,
                              .is_truncated = true,
-                             .variables = variables_make(look, command->envp),
+                             .variables = variables_make(ctx, command->envp),
                              .ret_errors = &work->errors,
                              .ret_rc = &work->rc},
         (const char *const *)command->argv, &work->output, &size);
 
     work->output = size > 0 ? work->output : NULL;
-    work->reason = reason_of(look->arena, work->errors);
+    work->reason = reason_of(ctx->arena, work->errors);
     if (work->rc < 0) {
         work->rc = MU_PCMK_ERROR;
         work->status =
@@ -113,15 +113,15 @@ command_run(const struct mu_pcmk_look *look,
 }
 
 static void
-agent_run(const struct mu_pcmk_look *look, struct work *work)
+agent_run(const struct mu_pcmk_context *ctx, struct work *work)
 {
     const struct mu_agent_host host = host_make(work->node);
     const struct mu_agent_context context = {
-        .arena = look->arena,
+        .arena = ctx->arena,
         .host = &host,
         .request = &work->request,
         .action = work->request.op.name,
-        .marker = mu_text_make(look->arena, "by-hand-%d", (int)getpid())};
+        .marker = mu_text_make(ctx->arena, "by-hand-%d", (int)getpid())};
     enum mu_agent_class class = work->request.agent_class;
     struct mu_agent_command command;
     struct mu_errbuf err = {.text = ""};
@@ -131,7 +131,7 @@ agent_run(const struct mu_pcmk_look *look, struct work *work)
         work->rc = MU_RC_UNIMPLEMENTED;
         work->status = MU_OP_STATUS_ERROR;
         work->reason = mu_text_make(
-            look->arena, "Manual execution of the %s standard is unsupported",
+            ctx->arena, "Manual execution of the %s standard is unsupported",
             work->class_name);
         return;
     }
@@ -143,18 +143,18 @@ agent_run(const struct mu_pcmk_look *look, struct work *work)
         work->status = MU_OP_STATUS_NOT_INSTALLED;
         work->reason = error == -ENOENT
                            ? strerror(ENOENT)
-                           : mu_arena_strdup(look->arena, err.text);
+                           : mu_arena_strdup(ctx->arena, err.text);
         return;
     }
     work->rc = -1;
-    command_run(look, &command, work);
+    command_run(ctx, &command, work);
 }
 
 static void
-result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
+result_print_xml(const struct mu_pcmk_context *ctx, const struct work *work,
                  const struct mu_pcmk_pairs *overrides)
 {
-    struct mu_arena *arena = look->arena;
+    struct mu_arena *arena = ctx->arena;
     const char *rc = mu_text_make(arena, "%d", work->rc);
     struct mu_text_buffer items;
     struct mu_text_buffer inner;
@@ -175,9 +175,9 @@ result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
     mu_pcmk_result_add(
         &inner, 2, "agent-status",
         (const char *[]){
-            "code", rc, "message", mu_peer_words_rc(work->rc), "execution_code",
+            "code", rc, "message", mu_pcmk_names_rc(work->rc), "execution_code",
             mu_text_make(arena, "%d", work->status), "execution_message",
-            mu_peer_words_status(work->status), "reason", work->reason, NULL},
+            mu_pcmk_names_status(work->status), "reason", work->reason, NULL},
         NULL);
     if (work->output || work->errors) {
         mu_text_buffer_add(
@@ -193,10 +193,10 @@ result_print_xml(const struct mu_pcmk_look *look, const struct work *work,
 }
 
 static void
-result_print(const struct mu_pcmk_look *look, const struct work *work,
+result_print(const struct mu_pcmk_context *ctx, const struct work *work,
              const struct mu_pcmk_pairs *overrides)
 {
-    struct mu_arena *arena = look->arena;
+    struct mu_arena *arena = ctx->arena;
     const char *id = work->resource;
     const char *provider = work->request.provider;
     const char *operation = mu_text_make(
@@ -213,13 +213,13 @@ result_print(const struct mu_pcmk_look *look, const struct work *work,
             id ? mu_text_make(arena, "for '%s' ", id) : "",
             overrides->all.items[i].name, overrides->all.items[i].value);
     }
-    mu_pcmk_list_print(look->tool, &list);
+    mu_pcmk_list_print(ctx->tool, &list);
     if (work->status == MU_OP_STATUS_DONE) {
-        mu_pcmk_look_info(look, "%s returned %d (%s%s)", operation, work->rc,
-                          mu_peer_words_rc(work->rc), reason);
+        mu_pcmk_context_info(ctx, "%s returned %d (%s%s)", operation, work->rc,
+                          mu_pcmk_names_rc(work->rc), reason);
     } else {
-        mu_pcmk_result_complain(look->tool, "%s could not be executed (%s%s)",
-                                operation, mu_peer_words_status(work->status),
+        mu_pcmk_result_complain(ctx->tool, "%s could not be executed (%s%s)",
+                                operation, mu_pcmk_names_status(work->status),
                                 reason);
     }
     if (work->output) {
@@ -248,21 +248,21 @@ is_installed(struct mu_arena *arena, const struct mu_pcmk_resource *call)
 }
 
 static int
-agent_read(struct mu_pcmk_look *look, struct work *work)
+agent_read(struct mu_pcmk_context *ctx, struct work *work)
 {
-    const struct mu_pcmk_resource *call = look->call;
+    const struct mu_pcmk_resource *call = ctx->call;
     const char *type = call->type ? call->type : "";
     bool is_fencing = mu_text_equal_or_null(call->class_name, "stonith");
 
     if (is_fencing && call->provider) {
-        return mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+        return mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
                                  "stonith does not support providers");
     }
-    if (!is_installed(look->arena, call)) {
+    if (!is_installed(ctx->arena, call)) {
         return is_fencing
-                   ? mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+                   ? mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
                                        "%s is not a known stonith agent", type)
-                   : mu_pcmk_look_fail(look, MU_PCMK_USAGE,
+                   : mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
                                        "%s:%s:%s is not a known resource",
                                        call->class_name ? call->class_name : "",
                                        call->provider ? call->provider : "",
@@ -279,24 +279,24 @@ agent_read(struct mu_pcmk_look *look, struct work *work)
 
 /* Finds the primitive to run. Returns an exit code. */
 static int
-primitive_find(const struct mu_pcmk_look *look, const struct work *work,
+primitive_find(const struct mu_pcmk_context *ctx, const struct work *work,
                const struct mu_tree_item **ret_item)
 {
-    const struct mu_tree_item *item = look->item;
-    const struct mu_tree_item *top = mu_pcmk_look_top(item);
-    uint32_t here = mu_pcmk_look_find_node(look, work->node);
+    const struct mu_tree_item *item = ctx->item;
+    const struct mu_tree_item *top = mu_pcmk_context_top(item);
+    uint32_t here = mu_pcmk_context_find_node(ctx, work->node);
     bool is_active =
         top->kind == MU_RESOURCE_CLONE &&
         (item == top || here != MU_CONFIG_NONE) &&
-        mu_pcmk_look_is_on(top, item == top ? MU_CONFIG_NONE : here);
+        mu_pcmk_is_active_on(top, item == top ? MU_CONFIG_NONE : here);
 
-    if (is_active && !look->call->is_forced &&
+    if (is_active && !ctx->call->is_forced &&
         mu_names_is_among(work->request.op.name, "start promote demote")) {
-        mu_pcmk_result_complain(look->tool,
+        mu_pcmk_result_complain(ctx->tool,
                                 "It is not safe to %s %s here: the cluster "
                                 "claims it is already active",
                                 work->name, item->name);
-        mu_pcmk_result_complain(look->tool,
+        mu_pcmk_result_complain(ctx->tool,
                                 "Try setting target-role=Stopped first "
                                 "or specifying the force option");
         return MU_PCMK_UNSAFE;
@@ -306,7 +306,7 @@ primitive_find(const struct mu_pcmk_look *look, const struct work *work,
     }
     if (item->kind != MU_RESOURCE_PRIMITIVE || top->parent) {
         mu_pcmk_result_complain(
-            look->tool, "Sorry, the %s option doesn't support %s resources",
+            ctx->tool, "Sorry, the %s option doesn't support %s resources",
             work->name, item->kind == MU_RESOURCE_GROUP ? "group" : "bundled");
         return MU_PCMK_UNIMPLEMENTED;
     }
@@ -316,7 +316,7 @@ primitive_find(const struct mu_pcmk_look *look, const struct work *work,
 
 /* Reads a resource as it is configured for this node. */
 static int
-resource_read(struct mu_pcmk_look *look, struct work *work)
+resource_read(struct mu_pcmk_context *ctx, struct work *work)
 {
     const struct mu_tree_item *item = NULL;
     const struct mu_config_resource *one;
@@ -324,27 +324,27 @@ resource_read(struct mu_pcmk_look *look, struct work *work)
     struct mu_params params;
     json_t *nodes = NULL;
     int code =
-        look->tool->file ? MU_PCMK_OK : mu_pcmk_nodes(look->tool, &nodes);
+        ctx->tool->file ? MU_PCMK_OK : mu_pcmk_nodes(ctx->tool, &nodes);
 
     if (mu_field_text(nodes, "local")) {
         work->node =
-            mu_arena_strdup(look->arena, mu_field_text(nodes, "local"));
+            mu_arena_strdup(ctx->arena, mu_field_text(nodes, "local"));
     }
     json_decref(nodes);
-    code = code ? code : primitive_find(look, work, &item);
+    code = code ? code : primitive_find(ctx, work, &item);
     if (code) {
         return code;
     }
-    context = mu_pcmk_look_context(look, item->index,
-                                   mu_pcmk_look_find_node(look, work->node));
-    one = &look->config->resources[item->index];
-    mu_params_resolve(look->arena, &context, work->request.op.name, 0, &params);
+    context = mu_pcmk_context_for_params(ctx, item->index,
+                                   mu_pcmk_context_find_node(ctx, work->node));
+    one = &ctx->config->resources[item->index];
+    mu_params_resolve(ctx->arena, &context, work->request.op.name, 0, &params);
     for (uint32_t i = 0; i < params.params_count; i++) {
-        *mu_vec_add(look->arena, &work->params.all) = params.params[i];
+        *mu_vec_add(ctx->arena, &work->params.all) = params.params[i];
     }
     work->resource = item->parent && item->parent->kind == MU_RESOURCE_CLONE &&
                              !item->parent->is_unique
-                         ? look->call->resource
+                         ? ctx->call->resource
                          : item->name;
     work->class_name = one->class_name;
     work->request.provider = one->provider;
@@ -357,27 +357,27 @@ resource_read(struct mu_pcmk_look *look, struct work *work)
 }
 
 int
-mu_pcmk_execute_run(struct mu_pcmk_look *look)
+mu_pcmk_execute_run(struct mu_pcmk_context *ctx)
 {
     static const char *const names[][2] = {
         {"validate", "validate-all"}, {"force-check", "monitor"},
         {"force-start", "start"},     {"force-stop", "stop"},
         {"force-promote", "promote"}, {"force-demote", "demote"}};
-    const struct mu_pcmk_resource *call = look->call;
+    const struct mu_pcmk_resource *call = ctx->call;
     struct work work = {.name = names[call->what - MU_PCMK_VALIDATE][0],
                         .node = "",
                         .request.op.name =
                             names[call->what - MU_PCMK_VALIDATE][1]};
     struct mu_pcmk_pairs overrides = call->overrides;
     int code =
-        look->item ? resource_read(look, &work) : agent_read(look, &work);
+        ctx->item ? resource_read(ctx, &work) : agent_read(ctx, &work);
 
     if (code) {
         return code;
     }
-    mu_pcmk_hash_order(look->arena, overrides.all.items, overrides.all.count);
+    mu_pcmk_hash_order(ctx->arena, overrides.all.items, overrides.all.count);
     for (size_t i = 0; i < overrides.all.count; i++) {
-        mu_pcmk_pairs_put(look->arena, &work.params, overrides.all.items[i]);
+        mu_pcmk_pairs_put(ctx->arena, &work.params, overrides.all.items[i]);
     }
     work.request.agent_class = mu_names_agent_class(work.class_name);
     work.request.params = work.params.all.items;
@@ -385,7 +385,7 @@ mu_pcmk_execute_run(struct mu_pcmk_look *look)
     if (call->timeout_ms > 0) {
         work.request.timeout_ms = call->timeout_ms;
     }
-    agent_run(look, &work);
-    (look->is_xml ? result_print_xml : result_print)(look, &work, &overrides);
+    agent_run(ctx, &work);
+    (ctx->is_xml ? result_print_xml : result_print)(ctx, &work, &overrides);
     return work.rc;
 }

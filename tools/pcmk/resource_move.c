@@ -49,7 +49,7 @@ location_find(struct mu_pcmk_change *change, const char *resource,
               const char *banned)
 {
     return mu_doc_first_with(constraints_of(change), "rsc_location", "id",
-                             id_make(change->look->arena, resource, banned));
+                             id_make(change->ctx->arena, resource, banned));
 }
 
 static void
@@ -86,7 +86,7 @@ static int
 location_put(struct mu_pcmk_change *change, const struct placement *placement,
              bool is_ban)
 {
-    struct mu_arena *arena = change->look->arena;
+    struct mu_arena *arena = change->ctx->arena;
     const char *banned = is_ban ? placement->ban : NULL;
     struct mu_doc_element *old =
         location_find(change, placement->resource, banned);
@@ -145,7 +145,7 @@ node_clear(struct mu_pcmk_change *change, const char *resource,
     }
     prefer = location_find(change, resource, NULL);
     ban = with_ban ? location_find(change, resource, node) : NULL;
-    if (prefer && !change->look->call->is_forced && !names_node(prefer, node)) {
+    if (prefer && !change->ctx->call->is_forced && !names_node(prefer, node)) {
         prefer = NULL;
     }
     if (code || (!prefer && !ban)) {
@@ -165,18 +165,18 @@ nodes_clear(struct mu_pcmk_change *change, const char *resource, bool with_bans)
 {
     int code = MU_PCMK_OK;
 
-    for (uint32_t i = 0; i < change->look->status->nodes_count && !code; i++) {
-        code = node_clear(change, resource, mu_pcmk_look_node(change->look, i),
+    for (uint32_t i = 0; i < change->ctx->status->nodes_count && !code; i++) {
+        code = node_clear(change, resource, mu_pcmk_context_node_name(change->ctx, i),
                           with_bans);
     }
     return code;
 }
 
 static void
-lifetime_say(struct mu_pcmk_change *change, const struct placement *placement)
+lifetime_print(struct mu_pcmk_change *change, const struct placement *placement)
 {
     if (placement->until) {
-        mu_pcmk_change_say(change, "Migration will take effect until: %s",
+        mu_pcmk_change_add_message(change, "Migration will take effect until: %s",
                            placement->until);
     }
 }
@@ -193,14 +193,14 @@ placement_make(struct mu_pcmk_change *change)
         code = nodes_clear(change, resource, false);
         code =
             code ? code : node_clear(change, resource, placement->prefer, true);
-        lifetime_say(change, placement);
+        lifetime_print(change, placement);
         code = code ? code : location_put(change, placement, false);
     }
     if (code || !ban) {
         return code;
     }
-    lifetime_say(change, placement);
-    mu_pcmk_change_say(
+    lifetime_print(change, placement);
+    mu_pcmk_change_add_message(
         change,
         "WARNING: Creating rsc_location constraint '%s' with a score of "
         "-INFINITY "
@@ -211,7 +211,7 @@ placement_make(struct mu_pcmk_change *change)
         "an appropriate tool\n\tThis will be the case even if %s is the last "
         "node "
         "in the cluster",
-        id_make(change->look->arena, resource, ban), resource, ban, resource,
+        id_make(change->ctx->arena, resource, ban), resource, ban, resource,
         placement->is_promoted ? "being promoted" : "running", ban, ban);
     return location_put(change, placement, true);
 }
@@ -230,32 +230,32 @@ date_text(struct mu_tool *tool, struct mu_pcmk_date date)
 }
 
 static int
-placement_run(struct mu_pcmk_look *look, struct placement *placement)
+placement_run(struct mu_pcmk_context *ctx, struct placement *placement)
 {
-    const char *lifetime = look->call->lifetime;
+    const char *lifetime = ctx->call->lifetime;
     struct mu_rule_duration duration;
 
     if (lifetime && mu_pcmk_date_parse_duration(lifetime, &duration)) {
         placement->until = date_text(
-            look->tool, mu_pcmk_date_add(mu_pcmk_date_now(), &duration));
+            ctx->tool, mu_pcmk_date_add(mu_pcmk_date_now(), &duration));
     } else if (lifetime &&
-               (mu_timespec_read(look->tool, lifetime, &placement->until) ||
+               (mu_timespec_read(ctx->tool, lifetime, &placement->until) ||
                 !placement->until)) {
         mu_pcmk_result_complain(
-            look->tool,
+            ctx->tool,
             "Invalid duration specified: %s\nPlease refer to "
             "https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of "
             "valid durations",
             lifetime);
         return MU_PCMK_USAGE;
     }
-    return mu_pcmk_change_run(look, placement_make, placement);
+    return mu_pcmk_change_run(ctx, placement_make, placement);
 }
 
 static struct presence
-active_find(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+active_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
-    const struct mu_pcmk_nodes nodes = mu_pcmk_look_active(look, item);
+    const struct mu_pcmk_nodes nodes = mu_pcmk_context_active_nodes(ctx, item);
 
     return (struct presence){nodes.all.count > 0 ? nodes.all.items[0]
                                                  : MU_CONFIG_NONE,
@@ -269,13 +269,13 @@ is_promotable(const struct mu_tree_item *item)
 }
 
 static struct presence
-promoted_find(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+promoted_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     struct presence promoted = {.node = MU_CONFIG_NONE};
 
     for (size_t i = 0; i < item->children.count && is_promotable(item); i++) {
         if (item->children.items[i]->role == MU_ROLE_PROMOTED) {
-            promoted.node = active_find(look, item->children.items[i]).node;
+            promoted.node = active_find(ctx, item->children.items[i]).node;
             promoted.count++;
         }
     }
@@ -284,29 +284,29 @@ promoted_find(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
 
 /* Without a node, a resource is banned from the one where it runs. */
 static int
-leave(struct mu_pcmk_look *look, struct placement *placement)
+ban_from_current_node(struct mu_pcmk_context *ctx, struct placement *placement)
 {
     const char *id = placement->resource;
-    const struct presence active = active_find(look, look->item);
-    const struct presence promoted = promoted_find(look, look->item);
-    bool has_roles = is_promotable(look->item);
+    const struct presence active = active_find(ctx, ctx->item);
+    const struct presence promoted = promoted_find(ctx, ctx->item);
+    bool has_roles = is_promotable(ctx->item);
 
     if (active.count == 1 ||
         (promoted.count == 1 && promoted.node != MU_CONFIG_NONE)) {
-        placement->ban = mu_pcmk_look_node(
-            look, active.count == 1 ? active.node : promoted.node);
-        return placement_run(look, placement);
+        placement->ban = mu_pcmk_context_node_name(
+            ctx, active.count == 1 ? active.node : promoted.node);
+        return placement_run(ctx, placement);
     }
-    return mu_pcmk_look_fail(
-        look, MU_PCMK_USAGE,
+    return mu_pcmk_context_fail(
+        ctx, MU_PCMK_USAGE,
         "Resource '%s' not moved: active in %zu locations%s.\nTo prevent '%s' "
         "from running on a specific location, specify a node.%s",
         id, active.count,
         has_roles
-            ? mu_text_make(look->arena, " (promoted in %zu)", promoted.count)
+            ? mu_text_make(ctx->arena, " (promoted in %zu)", promoted.count)
             : "",
         id,
-        has_roles ? mu_text_make(look->arena,
+        has_roles ? mu_text_make(ctx->arena,
                                  "To prevent '%s' from being promoted at a "
                                  "specific location, specify a node and the "
                                  "--promoted option.",
@@ -316,53 +316,53 @@ leave(struct mu_pcmk_look *look, struct placement *placement)
 
 /* Returns what is moved: only a promotable clone has a promoted role. */
 static const struct mu_tree_item *
-subject_find(const struct mu_pcmk_look *look, struct placement *placement)
+subject_find(const struct mu_pcmk_context *ctx, struct placement *placement)
 {
-    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
+    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
 
-    if (!placement->is_promoted || is_promotable(look->item)) {
-        return look->item;
+    if (!placement->is_promoted || is_promotable(ctx->item)) {
+        return ctx->item;
     }
     if (is_promotable(top)) {
-        mu_pcmk_look_info(look, "Using parent '%s' for move instead of '%s'.",
-                          look->item->name, placement->resource);
+        mu_pcmk_context_info(ctx, "Using parent '%s' for move instead of '%s'.",
+                          ctx->item->name, placement->resource);
         placement->resource = top->name;
         return top;
     }
-    mu_pcmk_look_info(look, "Ignoring --promoted option: %s is not promotable",
+    mu_pcmk_context_info(ctx, "Ignoring --promoted option: %s is not promotable",
                       placement->resource);
     placement->is_promoted = false;
-    return look->item;
+    return ctx->item;
 }
 
 static int
-move(struct mu_pcmk_look *look, struct placement *placement)
+move(struct mu_pcmk_context *ctx, struct placement *placement)
 {
-    const struct mu_tree_item *item = subject_find(look, placement);
-    const struct presence promoted = promoted_find(look, item);
+    const struct mu_tree_item *item = subject_find(ctx, placement);
+    const struct presence promoted = promoted_find(ctx, item);
     const struct presence now = placement->is_promoted || promoted.count > 0
                                     ? promoted
-                                    : active_find(look, item);
+                                    : active_find(ctx, item);
     const char *state = placement->is_promoted ? "promoted" : "active";
-    bool is_forced = look->call->is_forced;
+    bool is_forced = ctx->call->is_forced;
     int code;
 
     if (now.count > 1 &&
         (item->kind != MU_RESOURCE_CLONE || promoted.count > 0)) {
         return MU_PCMK_MULTIPLE;
     }
-    if (now.count == 1 && now.node == look->node && !is_forced) {
+    if (now.count == 1 && now.node == ctx->node && !is_forced) {
         return MU_PCMK_EXISTS;
     }
-    placement->prefer = mu_pcmk_look_node(look, look->node);
-    if (is_forced && now.count == 1 && now.node != look->node &&
+    placement->prefer = mu_pcmk_context_node_name(ctx, ctx->node);
+    if (is_forced && now.count == 1 && now.node != ctx->node &&
         now.node != MU_CONFIG_NONE) {
-        placement->ban = mu_pcmk_look_node(look, now.node);
+        placement->ban = mu_pcmk_context_node_name(ctx, now.node);
     }
-    code = placement_run(look, placement);
+    code = placement_run(ctx, placement);
     if (is_forced && now.count > 1) {
-        mu_pcmk_look_info(
-            look,
+        mu_pcmk_context_info(
+            ctx,
             "Resource '%s' is currently %s in %zu locations. One "
             "may now move to %s\nTo prevent '%s' from being %s at a "
             "specific location, specify a node.",
@@ -373,27 +373,27 @@ move(struct mu_pcmk_look *look, struct placement *placement)
 }
 
 int
-mu_pcmk_move_run(struct mu_pcmk_look *look)
+mu_pcmk_move_run(struct mu_pcmk_context *ctx)
 {
-    struct placement placement = {.resource = look->call->resource,
-                                  .is_promoted = look->call->is_promoted};
+    struct placement placement = {.resource = ctx->call->resource,
+                                  .is_promoted = ctx->call->is_promoted};
 
-    if (look->node == MU_CONFIG_NONE) {
-        return leave(look, &placement);
+    if (ctx->node == MU_CONFIG_NONE) {
+        return ban_from_current_node(ctx, &placement);
     }
-    if (look->call->what == 'M') {
-        return move(look, &placement);
+    if (ctx->call->what == 'M') {
+        return move(ctx, &placement);
     }
-    placement.ban = mu_pcmk_look_node(look, look->node);
-    return placement_run(look, &placement);
+    placement.ban = mu_pcmk_context_node_name(ctx, ctx->node);
+    return placement_run(ctx, &placement);
 }
 
 /* Tells whether a move or ban has ended, and is among those of the call. */
 static bool
-is_expired(const struct mu_pcmk_look *look,
+is_expired(const struct mu_pcmk_context *ctx,
            const struct mu_doc_element *location)
 {
-    const struct mu_pcmk_resource *call = look->call;
+    const struct mu_pcmk_resource *call = ctx->call;
     const char *id = mu_doc_get(location, "id");
     const char *rsc = mu_doc_get(location, "rsc");
     const char *role = mu_doc_get(location, "role");
@@ -412,7 +412,7 @@ is_expired(const struct mu_pcmk_look *look,
     date = mu_doc_first_named(location, "rule");
     date = mu_doc_first_named(date, "date_expression");
     return date && mu_doc_get(date, "end") &&
-           mu_pcmk_date_parse(look->arena, mu_doc_get(date, "end"), &end) &&
+           mu_pcmk_date_parse(ctx->arena, mu_doc_get(date, "end"), &end) &&
            end.at_s < mu_pcmk_date_now().at_s;
 }
 
@@ -426,7 +426,7 @@ expired_clear(struct mu_pcmk_change *change)
     while (one && !code) {
         struct mu_doc_element *next = mu_doc_next_named(one, "rsc_location");
 
-        if (is_expired(change->look, one)) {
+        if (is_expired(change->ctx, one)) {
             mu_doc_remove(one);
             code = mu_pcmk_change_step(change);
         }
@@ -444,8 +444,8 @@ id_cmp(const void *a, const void *b)
 static int
 constraints_clear(struct mu_pcmk_change *change)
 {
-    const struct mu_pcmk_look *look = change->look;
-    const char *resource = look->call->resource;
+    const struct mu_pcmk_context *ctx = change->ctx;
+    const char *resource = ctx->call->resource;
     MU_VEC(const char *) ids = {0};
     int code;
 
@@ -453,29 +453,29 @@ constraints_clear(struct mu_pcmk_change *change)
         const char *id = mu_doc_get(one, "id");
 
         if (id && strncmp(id, "cli-", 4) == 0) {
-            *mu_vec_add(look->arena, &ids) = mu_arena_strdup(look->arena, id);
+            *mu_vec_add(ctx->arena, &ids) = mu_arena_strdup(ctx->arena, id);
         }
     }
-    code = look->call->is_expired ? expired_clear(change)
-           : look->node == MU_CONFIG_NONE
+    code = ctx->call->is_expired ? expired_clear(change)
+           : ctx->node == MU_CONFIG_NONE
                ? nodes_clear(change, resource, true)
                : node_clear(change, resource,
-                            mu_pcmk_look_node(look, look->node), true);
+                            mu_pcmk_context_node_name(ctx, ctx->node), true);
     if (ids.count > 1) {
         qsort(ids.items, ids.count, sizeof(*ids.items), id_cmp);
     }
     for (size_t i = 0; i < ids.count && !code; i++) {
         if (!mu_doc_find(constraints_of(change), ids.items[i])) {
-            mu_pcmk_change_say(change, "Removing constraint: %s", ids.items[i]);
+            mu_pcmk_change_add_message(change, "Removing constraint: %s", ids.items[i]);
         }
     }
     return code;
 }
 
 int
-mu_pcmk_move_clear(struct mu_pcmk_look *look)
+mu_pcmk_move_clear(struct mu_pcmk_context *ctx)
 {
-    return mu_pcmk_change_run(look, constraints_clear, NULL);
+    return mu_pcmk_change_run(ctx, constraints_clear, NULL);
 }
 
 static int
@@ -495,13 +495,13 @@ suspension_change(struct mu_pcmk_change *change)
 }
 
 int
-mu_pcmk_move_suspend(struct mu_pcmk_look *look, const char *id, int64_t ms)
+mu_pcmk_move_suspend(struct mu_pcmk_context *ctx, const char *id, int64_t ms)
 {
     const struct placement placement = {
         .resource = id,
-        .ban = mu_pcmk_look_node(look, look->node),
+        .ban = mu_pcmk_context_node_name(ctx, ctx->node),
         .until =
-            ms > 0 ? mu_moment_text(look->tool, mu_tool_now_ms() + ms) : NULL};
+            ms > 0 ? mu_moment_text(ctx->tool, mu_tool_now_ms() + ms) : NULL};
 
-    return mu_pcmk_change_run(look, suspension_change, &placement);
+    return mu_pcmk_change_run(ctx, suspension_change, &placement);
 }

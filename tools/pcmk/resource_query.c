@@ -7,7 +7,7 @@
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 static bool
@@ -17,32 +17,32 @@ is_listed(const struct mu_tree_item *item)
 }
 
 int
-mu_pcmk_query_list(struct mu_pcmk_look *look)
+mu_pcmk_query_list(struct mu_pcmk_context *ctx)
 {
     const struct mu_classic_view view = {.has_inactive = true,
                                          .is_placeless = true};
-    const struct mu_tree *tree = &look->classic.tree;
+    const struct mu_tree *tree = &ctx->classic.tree;
     struct mu_text_buffer text;
     size_t count = 0;
 
-    mu_text_buffer_init(&text, look->arena);
+    mu_text_buffer_init(&text, ctx->arena);
     for (size_t i = 0; i < tree->items.count; i++) {
         if (is_listed(tree->items.items[i])) {
             count++;
-            if (look->is_xml) {
-                mu_classic_xml_write_item(&look->classic, tree->items.items[i],
+            if (ctx->is_xml) {
+                mu_classic_xml_write_item(&ctx->classic, tree->items.items[i],
                                           2, &text);
             }
         }
     }
-    if (look->is_xml) {
+    if (ctx->is_xml) {
         if (count == 0) {
             mu_pcmk_result_add(&text, 2, "item", NULL, "No resources");
         }
         mu_output_xml(
-            mu_pcmk_xml_wrap(look->arena, 1, "resources", NULL, text.data));
+            mu_pcmk_xml_wrap(ctx->arena, 1, "resources", NULL, text.data));
     } else {
-        mu_classic_resources_write(&look->classic, &view, &text);
+        mu_classic_resources_write(&ctx->classic, &view, &text);
         mu_output_line("Full List of Resources:");
         mu_output_print(count > 0 ? text.data : "  * No resources\n");
     }
@@ -51,96 +51,96 @@ mu_pcmk_query_list(struct mu_pcmk_look *look)
 
 /* Pacemaker lists container, address and connection of each replica, and then the instances. */
 static void
-parts_add(struct mu_pcmk_look *look, const struct mu_tree_item *bundle, struct mu_pcmk_list *list)
+parts_add(struct mu_pcmk_context *ctx, const struct mu_tree_item *bundle, struct mu_pcmk_list *list)
 {
     static const unsigned order[] = {MU_TREE_PART_CONTAINER, MU_TREE_PART_ADDRESS,
                                      MU_TREE_PART_CONNECTION};
 
-    for (size_t i = 0; i < look->classic.replicas.count; i++) {
-        const struct mu_classic_replica *replica = &look->classic.replicas.items[i];
+    for (size_t i = 0; i < ctx->classic.replicas.count; i++) {
+        const struct mu_classic_replica *replica = &ctx->classic.replicas.items[i];
 
         for (size_t k = 0; replica->bundle == bundle && k < sizeof(order) / sizeof(*order); k++) {
             const struct mu_tree_item *part = replica->parts[order[k] - MU_TREE_PART_ADDRESS];
 
             if (part) {
-                *mu_vec_add(look->arena, &list->items) = part->name;
+                *mu_vec_add(ctx->arena, &list->items) = part->name;
             }
         }
     }
 }
 
 int
-mu_pcmk_query_names(struct mu_pcmk_look *look)
+mu_pcmk_query_names(struct mu_pcmk_context *ctx)
 {
     struct mu_pcmk_list list = {.title = "Resource Names", .label = "resource"};
     const struct mu_tree_item *one = NULL;
     size_t at = 0;
 
-    while ((one = mu_pcmk_look_next(look, one, &at))) {
+    while ((one = mu_pcmk_context_next(ctx, one, &at))) {
         if (one->kind == MU_RESOURCE_BUNDLE && one->children.count > 0) {
-            parts_add(look, one, &list);
+            parts_add(ctx, one, &list);
         } else if (one->children.count == 0 &&
                    (one->part == MU_TREE_PART_NONE || one->part == MU_TREE_PART_PRIMITIVE)) {
-            *mu_vec_add(look->arena, &list.items) = one->name;
+            *mu_vec_add(ctx->arena, &list.items) = one->name;
         }
     }
     if (list.items.count == 0) {
-        mu_pcmk_result_complain(look->tool, "NO resources configured\n");
+        mu_pcmk_result_complain(ctx->tool, "NO resources configured\n");
         return MU_PCMK_NOT_THERE;
     }
-    mu_pcmk_list_print(look->tool, &list);
+    mu_pcmk_list_print(ctx->tool, &list);
     return MU_PCMK_OK;
 }
 
 /* Adds the nodes of 'item', the last one first. */
 static void
-places_add(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+locations_add(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
            struct mu_pcmk_list *list, struct mu_text_buffer *xml)
 {
-    struct mu_pcmk_nodes nodes = mu_pcmk_look_active(look, item);
+    struct mu_pcmk_nodes nodes = mu_pcmk_context_active_nodes(ctx, item);
     bool is_promoted = item->role == MU_ROLE_PROMOTED;
 
     for (size_t i = nodes.all.count; i-- > 0;) {
-        const char *node = mu_pcmk_look_node(look, nodes.all.items[i]);
+        const char *node = mu_pcmk_context_node_name(ctx, nodes.all.items[i]);
 
         mu_pcmk_result_add(
             xml, 2, "node",
             (const char *[]){"state", is_promoted ? "promoted" : NULL, NULL},
             node);
-        *mu_vec_add(look->arena, &list->items) =
-            look->call->is_quiet
+        *mu_vec_add(ctx->arena, &list->items) =
+            ctx->call->is_quiet
                 ? node
-                : mu_text_make(look->arena, "resource %s is running on: %s%s",
-                               look->call->resource, node,
+                : mu_text_make(ctx->arena, "resource %s is running on: %s%s",
+                               ctx->call->resource, node,
                                is_promoted ? " Promoted" : "");
     }
 }
 
 int
-mu_pcmk_query_locate(struct mu_pcmk_look *look)
+mu_pcmk_query_locate(struct mu_pcmk_context *ctx)
 {
-    const char *id = look->call->resource;
-    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
+    const char *id = ctx->call->resource;
+    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
     struct mu_pcmk_list list = {.title = "Nodes", .label = "node"};
     struct mu_text_buffer xml;
 
-    mu_text_buffer_init(&xml, look->arena);
+    mu_text_buffer_init(&xml, ctx->arena);
     if (top->kind == MU_RESOURCE_CLONE &&
-        (top == look->item || strcmp(look->item->name, id) != 0)) {
+        (top == ctx->item || strcmp(ctx->item->name, id) != 0)) {
         for (size_t i = top->children.count; i-- > 0;) {
-            places_add(look, top->children.items[i], &list, &xml);
+            locations_add(ctx, top->children.items[i], &list, &xml);
         }
     } else {
-        places_add(look, look->item, &list, &xml);
+        locations_add(ctx, ctx->item, &list, &xml);
     }
-    if (look->is_xml) {
-        mu_output_xml(mu_pcmk_xml_wrap(look->arena, 1, "nodes",
+    if (ctx->is_xml) {
+        mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "nodes",
                                        (const char *[]){"resource", id, NULL},
                                        xml.data));
     } else if (list.items.count > 0) {
-        mu_pcmk_list_print(look->tool, &list);
-    } else if (!look->call->is_quiet) {
-        mu_pcmk_result_complain(look->tool, "resource %s is NOT running", id);
+        mu_pcmk_list_print(ctx->tool, &list);
+    } else if (!ctx->call->is_quiet) {
+        mu_pcmk_result_complain(ctx->tool, "resource %s is NOT running", id);
     }
     return MU_PCMK_OK;
 }
@@ -148,7 +148,7 @@ mu_pcmk_query_locate(struct mu_pcmk_look *look)
 /* Operations of a template and of a resource are the same if name and role
  * are. */
 static bool
-has_like_op(const struct mu_doc_element *operations,
+has_matching_op(const struct mu_doc_element *operations,
             const struct mu_doc_element *op)
 {
     static const char promoted[] = "Promoted Master";
@@ -192,7 +192,7 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
 
         mu_doc_append(whole, copy);
         for (; op; op = mu_doc_next(op)) {
-            if (!has_like_op(one, op)) {
+            if (!has_matching_op(one, op)) {
                 mu_doc_append(copy, mu_doc_make_copy(doc, op));
             }
         }
@@ -202,14 +202,14 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
 
 /* What is not configured has the attributes of its history, if any. */
 static const struct mu_doc_element *
-orphan_make(struct mu_pcmk_look *look)
+orphan_make(struct mu_pcmk_context *ctx)
 {
     const struct mu_doc_element *status =
-        mu_doc_first_named(mu_pcmk_look_cib(look), "status");
-    const struct mu_doc_element *history = mu_doc_find(status, look->item->name);
-    struct mu_doc_element *element = mu_doc_make(look->doc, "primitive");
+        mu_doc_first_named(mu_pcmk_context_cib(ctx), "status");
+    const struct mu_doc_element *history = mu_doc_find(status, ctx->item->name);
+    struct mu_doc_element *element = mu_doc_make(ctx->doc, "primitive");
 
-    mu_doc_set(element, "id", look->item->name);
+    mu_doc_set(element, "id", ctx->item->name);
     mu_xml_copy_attributes(element, history);
     return element;
 }
@@ -217,22 +217,22 @@ orphan_make(struct mu_pcmk_look *look)
 /* Returns a copy of the element of the call's resource; an instance has its
  * number in it. */
 static const struct mu_doc_element *
-element_make(struct mu_pcmk_look *look, bool is_raw)
+element_make(struct mu_pcmk_context *ctx, bool is_raw)
 {
-    const struct mu_doc_element *cib = mu_pcmk_look_cib(look);
+    const struct mu_doc_element *cib = mu_pcmk_context_cib(ctx);
     const struct mu_doc_element *own =
-        mu_pcmk_look_element(cib, mu_pcmk_look_base(look, look->item));
+        mu_pcmk_context_element(cib, mu_pcmk_context_base(ctx, ctx->item));
     const char *name = own && !is_raw ? mu_doc_get(own, "template") : NULL;
     const struct mu_doc_element *template =
-        name ? mu_pcmk_look_element(cib, name) : NULL;
-    const char *number = strchr(look->item->name, ':');
+        name ? mu_pcmk_context_element(cib, name) : NULL;
+    const char *number = strchr(ctx->item->name, ':');
     struct mu_doc_element *copy;
 
     if (!own) {
-        return orphan_make(look);
+        return orphan_make(ctx);
     }
-    copy = template ? template_expand(look->doc, own, template)
-                    : mu_doc_make_copy(look->doc, own);
+    copy = template ? template_expand(ctx->doc, own, template)
+                    : mu_doc_make_copy(ctx->doc, own);
     for (struct mu_doc_element *one = copy; one && number;
          one = mu_doc_walk(one, copy)) {
         if (one == copy || mu_doc_is(one, "primitive")) {
@@ -245,21 +245,21 @@ element_make(struct mu_pcmk_look *look, bool is_raw)
 /* Prints the lines that crm_mon has for the resource, without titles and
  * bullets. */
 static void
-state_print(const struct mu_pcmk_look *look)
+state_print(const struct mu_pcmk_context *ctx)
 {
     const struct mu_classic_view view = {.has_inactive = false};
-    struct mu_tree_item item = *look->item;
+    struct mu_tree_item item = *ctx->item;
     struct mu_tree_item *items[] = {&item};
-    struct mu_classic classic = look->classic;
+    struct mu_classic classic = ctx->classic;
     struct mu_text_buffer text;
     char *rest = NULL;
 
     classic.tree.items.items = items;
     classic.tree.items.count = 1;
-    mu_text_buffer_init(&text, look->arena);
+    mu_text_buffer_init(&text, ctx->arena);
     if (item.kind == MU_RESOURCE_PRIMITIVE) {
-        mu_classic_resources_write_state(&classic, look->item, true, &text);
-    } else if (mu_pcmk_look_is_on(look->item, MU_CONFIG_NONE)) {
+        mu_classic_resources_write_state(&classic, ctx->item, true, &text);
+    } else if (mu_pcmk_is_active_on(ctx->item, MU_CONFIG_NONE)) {
         mu_classic_resources_write(&classic, &view, &text);
     }
     for (char *line = text.data ? strtok_r(text.data, "\n", &rest) : NULL; line;
@@ -271,41 +271,41 @@ state_print(const struct mu_pcmk_look *look)
 }
 
 int
-mu_pcmk_query_xml(struct mu_pcmk_look *look)
+mu_pcmk_query_xml(struct mu_pcmk_context *ctx)
 {
     struct mu_text_buffer element;
     struct mu_text_buffer inner;
 
-    mu_text_buffer_init(&element, look->arena);
-    mu_text_buffer_init(&inner, look->arena);
-    mu_doc_write_pretty(element_make(look, look->call->what == 'w'), 0,
+    mu_text_buffer_init(&element, ctx->arena);
+    mu_text_buffer_init(&inner, ctx->arena);
+    mu_doc_write_pretty(element_make(ctx, ctx->call->what == 'w'), 0,
                         &element);
-    if (!look->is_xml) {
-        state_print(look);
+    if (!ctx->is_xml) {
+        state_print(ctx);
         mu_output_line("Resource XML:");
         mu_output_xml(element.data);
         return MU_PCMK_OK;
     }
-    if (look->item->kind != MU_RESOURCE_GROUP ||
-        mu_pcmk_look_is_on(look->item, MU_CONFIG_NONE)) {
-        mu_classic_xml_write_item(&look->classic, look->item, 2, &inner);
+    if (ctx->item->kind != MU_RESOURCE_GROUP ||
+        mu_pcmk_is_active_on(ctx->item, MU_CONFIG_NONE)) {
+        mu_classic_xml_write_item(&ctx->classic, ctx->item, 2, &inner);
     }
     mu_text_buffer_add(&inner, "%s",
-                       mu_pcmk_xml_cdata(look->arena, 2, "xml", element.data));
+                       mu_pcmk_xml_cdata(ctx->arena, 2, "xml", element.data));
     mu_output_xml(
-        mu_pcmk_xml_wrap(look->arena, 1, "resource_config", NULL, inner.data));
+        mu_pcmk_xml_wrap(ctx->arena, 1, "resource_config", NULL, inner.data));
     return MU_PCMK_OK;
 }
 
 static void
-value_print(const struct mu_pcmk_look *look, const char *title,
+value_print(const struct mu_pcmk_context *ctx, const char *title,
             const char *value)
 {
-    struct mu_pcmk_list list = {.title = title, .label = look->call->argument};
+    struct mu_pcmk_list list = {.title = title, .label = ctx->call->argument};
 
-    if (look->is_xml) {
-        *mu_vec_add(look->arena, &list.items) = value;
-        mu_pcmk_list_print(look->tool, &list);
+    if (ctx->is_xml) {
+        *mu_vec_add(ctx->arena, &list.items) = value;
+        mu_pcmk_list_print(ctx->tool, &list);
     } else {
         mu_output_line(value);
     }
@@ -314,15 +314,15 @@ value_print(const struct mu_pcmk_look *look, const char *title,
 /* The attributes of the element count as meta attributes, and a clone hands
  * some defaults down. */
 static const char *
-meta_get(struct mu_pcmk_look *look, const struct mu_params_context *context,
+meta_get(struct mu_pcmk_context *ctx, const struct mu_params_context *context,
          const char *name)
 {
-    const struct mu_tree_item *top = mu_pcmk_look_top(look->item);
-    const char *value = mu_doc_get(element_make(look, false), name);
+    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
+    const char *value = mu_doc_get(element_make(ctx, false), name);
     struct mu_instant next = MU_INSTANT_NEVER;
 
     value = value ? value : mu_params_meta(context, name, &next);
-    if (value || top == look->item || top->kind != MU_RESOURCE_CLONE) {
+    if (value || top == ctx->item || top->kind != MU_RESOURCE_CLONE) {
         return value;
     }
     return strcmp(name, "resource-stickiness") == 0 ? "1"
@@ -331,12 +331,12 @@ meta_get(struct mu_pcmk_look *look, const struct mu_params_context *context,
 }
 
 static const char *
-value_get(struct mu_pcmk_look *look, uint32_t node)
+value_get(struct mu_pcmk_context *ctx, uint32_t node)
 {
-    const struct mu_config_resource *resources = look->config->resources;
-    const char *name = look->call->argument;
+    const struct mu_config_resource *resources = ctx->config->resources;
+    const char *name = ctx->call->argument;
     struct mu_params_context context =
-        mu_pcmk_look_context(look, look->item->index, node);
+        mu_pcmk_context_for_params(ctx, ctx->item->index, node);
     const struct mu_rule_input input = {
         .now_ms = context.now_ms,
         .node_lookup = context.node ? mu_params_lookup_node : NULL,
@@ -344,10 +344,10 @@ value_get(struct mu_pcmk_look *look, uint32_t node)
     struct mu_instant next = MU_INSTANT_NEVER;
     const char *value = NULL;
 
-    if (strcmp(look->call->set_tag, "meta_attributes") == 0) {
-        return meta_get(look, &context, name);
+    if (strcmp(ctx->call->set_tag, "meta_attributes") == 0) {
+        return meta_get(ctx, &context, name);
     }
-    if (strcmp(look->call->set_tag, "utilization") == 0) {
+    if (strcmp(ctx->call->set_tag, "utilization") == 0) {
         return mu_config_lookup(&resources[context.resource].utilization, name,
                                 &input, &next);
     }
@@ -359,39 +359,39 @@ value_get(struct mu_pcmk_look *look, uint32_t node)
 }
 
 int
-mu_pcmk_query_parameter(struct mu_pcmk_look *look)
+mu_pcmk_query_parameter(struct mu_pcmk_context *ctx)
 {
-    const char *name = look->call->argument;
-    struct mu_pcmk_nodes nodes = mu_pcmk_look_active(look, look->item);
+    const char *name = ctx->call->argument;
+    struct mu_pcmk_nodes nodes = mu_pcmk_context_active_nodes(ctx, ctx->item);
     const char *value = NULL;
 
     if (nodes.all.count > 1) {
-        mu_pcmk_result_complain(look->tool,
+        mu_pcmk_result_complain(ctx->tool,
                                 "%s is active on more than one node, returning "
                                 "the default value for %s",
-                                look->item->name, name);
+                                ctx->item->name, name);
     }
-    if (look->item->index != MU_CONFIG_NONE) {
-        value = value_get(look, nodes.all.count == 1 ? nodes.all.items[0]
+    if (ctx->item->index != MU_CONFIG_NONE) {
+        value = value_get(ctx, nodes.all.count == 1 ? nodes.all.items[0]
                                                      : MU_CONFIG_NONE);
     }
     if (value) {
-        value_print(look, "Attributes", value);
+        value_print(ctx, "Attributes", value);
     } else {
-        mu_pcmk_result_complain(look->tool, "Attribute '%s' not found for '%s'",
-                                name, look->item->name);
+        mu_pcmk_result_complain(ctx->tool, "Attribute '%s' not found for '%s'",
+                                name, ctx->item->name);
     }
     return MU_PCMK_OK;
 }
 
 int
-mu_pcmk_query_property(struct mu_pcmk_look *look)
+mu_pcmk_query_property(struct mu_pcmk_context *ctx)
 {
     const char *value =
-        mu_doc_get(element_make(look, false), look->call->argument);
+        mu_doc_get(element_make(ctx, false), ctx->call->argument);
 
     if (value) {
-        value_print(look, "Properties", value);
+        value_print(ctx, "Properties", value);
     }
     return MU_PCMK_OK;
 }

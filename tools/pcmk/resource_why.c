@@ -7,7 +7,7 @@
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 struct checks {
@@ -19,10 +19,10 @@ struct checks {
 };
 
 static bool
-is_unhealthy(const struct mu_pcmk_look *look, uint32_t node)
+is_unhealthy(const struct mu_pcmk_context *ctx, uint32_t node)
 {
-    const char *strategy = look->config->options.node_health_strategy;
-    const char *health = mu_classic_health(&look->classic, node);
+    const char *strategy = ctx->config->options.node_health_strategy;
+    const char *health = mu_classic_health(&ctx->classic, node);
 
     return strategy && ((strcmp(strategy, "migrate-on-red") == 0 &&
                          strcmp(health, "red") == 0) ||
@@ -31,41 +31,41 @@ is_unhealthy(const struct mu_pcmk_look *look, uint32_t node)
 }
 
 static struct checks
-checks_make(const struct mu_pcmk_look *look, const struct mu_tree_item *item)
+checks_make(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
-    const char *managed = mu_pcmk_look_meta(look, item, "is-managed");
-    const char *role = mu_pcmk_look_meta(look, item, "target-role");
+    const char *managed = mu_pcmk_context_meta(ctx, item, "is-managed");
+    const char *role = mu_pcmk_context_meta(ctx, item, "target-role");
     struct checks checks = {
         .remains_stopped = role && mu_text_casecmp(role, "Stopped") == 0,
-        .is_unpromotable = role && mu_pcmk_look_top(item)->is_promotable &&
+        .is_unpromotable = role && mu_pcmk_context_top(item)->is_promotable &&
                            (mu_text_casecmp(role, "Unpromoted") == 0 ||
                             mu_text_casecmp(role, "Slave") == 0),
-        .is_unhealthy = look->node != MU_CONFIG_NONE ||
-                        (look->config->options.symmetric_cluster &&
-                         look->status->nodes_count > 0)};
+        .is_unhealthy = ctx->node != MU_CONFIG_NONE ||
+                        (ctx->config->options.symmetric_cluster &&
+                         ctx->status->nodes_count > 0)};
 
     checks.is_unmanaged = managed && !mu_value_bool(managed, false);
     if (item->kind == MU_RESOURCE_PRIMITIVE &&
         item->locked_to != MU_CONFIG_NONE) {
-        checks.locked_to = mu_pcmk_look_node(look, item->locked_to);
+        checks.locked_to = mu_pcmk_context_node_name(ctx, item->locked_to);
     }
-    for (uint32_t i = 0; i < look->status->nodes_count; i++) {
-        if (look->node == MU_CONFIG_NONE || look->node == i) {
-            checks.is_unhealthy &= is_unhealthy(look, i);
+    for (uint32_t i = 0; i < ctx->status->nodes_count; i++) {
+        if (ctx->node == MU_CONFIG_NONE || ctx->node == i) {
+            checks.is_unhealthy &= is_unhealthy(ctx, i);
         }
     }
     return checks;
 }
 
 static const char *
-checks_xml(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+checks_xml(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
            unsigned depth)
 {
-    const struct checks checks = checks_make(look, item);
+    const struct checks checks = checks_make(ctx, item);
 
     return mu_pcmk_xml_wrap(
-        look->arena, depth, "check",
-        (const char *[]){"id", mu_pcmk_look_top(item)->name, "remain_stopped",
+        ctx->arena, depth, "check",
+        (const char *[]){"id", mu_pcmk_context_top(item)->name, "remain_stopped",
                          checks.remains_stopped ? "true" : NULL, "promotable",
                          checks.is_unpromotable ? "false" : NULL, "unmanaged",
                          checks.is_unmanaged ? "true" : NULL, "locked-to",
@@ -75,12 +75,12 @@ checks_xml(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
 }
 
 static void
-checks_print(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
+checks_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
              unsigned depth)
 {
-    const struct checks checks = checks_make(look, item);
-    const char *id = mu_pcmk_look_top(item)->name;
-    struct mu_arena *arena = look->arena;
+    const struct checks checks = checks_make(ctx, item);
+    const char *id = mu_pcmk_context_top(item)->name;
+    struct mu_arena *arena = ctx->arena;
     struct mu_pcmk_list list = {
         .title = "Resource Checks", .label = "check", .depth = depth};
 
@@ -109,20 +109,20 @@ checks_print(const struct mu_pcmk_look *look, const struct mu_tree_item *item,
             mu_text_make(arena,
                          "'%s' cannot run on unhealthy nodes due to "
                          "node-health-strategy='%s'",
-                         id, look->config->options.node_health_strategy);
+                         id, ctx->config->options.node_health_strategy);
     }
     if (list.items.count > 0) {
-        mu_pcmk_list_print(look->tool, &list);
+        mu_pcmk_list_print(ctx->tool, &list);
     }
 }
 
 void
-mu_pcmk_why_check(struct mu_pcmk_look *look, const struct mu_tree_item *item)
+mu_pcmk_why_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
-    if (look->is_xml) {
-        mu_output_xml(checks_xml(look, item, 1));
+    if (ctx->is_xml) {
+        mu_output_xml(checks_xml(ctx, item, 1));
     } else {
-        checks_print(look, item, 0);
+        checks_print(ctx, item, 0);
     }
 }
 
@@ -137,17 +137,17 @@ struct subjects {
 /* Adds the instances with the history 'id' that are active on the call's node.
  */
 static void
-running_add(const struct mu_pcmk_look *look, const char *id,
+running_add(const struct mu_pcmk_context *ctx, const char *id,
             struct subjects *subjects)
 {
-    const struct mu_tree *tree = &look->classic.tree;
+    const struct mu_tree *tree = &ctx->classic.tree;
 
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         const struct mu_tree_item *one = tree->instances[i];
 
         if (mu_text_equal_or_null(one->resource, id) &&
-            mu_pcmk_look_is_on(one, look->node)) {
-            mu_vec_add(look->arena, &subjects->all)->item = one;
+            mu_pcmk_is_active_on(one, ctx->node)) {
+            mu_vec_add(ctx->arena, &subjects->all)->item = one;
         }
     }
 }
@@ -155,87 +155,87 @@ running_add(const struct mu_pcmk_look *look, const char *id,
 /* With a node and no resource, the question is about what runs there, in the
  * order of its history. */
 static struct subjects
-subjects_find(struct mu_pcmk_look *look, const char *node)
+subjects_find(struct mu_pcmk_context *ctx, const char *node)
 {
-    const struct mu_tree *tree = &look->classic.tree;
+    const struct mu_tree *tree = &ctx->classic.tree;
     const struct mu_doc_element *state;
     struct subjects subjects = {0};
 
-    if (look->item) {
-        mu_vec_add(look->arena, &subjects.all)->item = look->item;
+    if (ctx->item) {
+        mu_vec_add(ctx->arena, &subjects.all)->item = ctx->item;
         return subjects;
     }
     for (size_t i = 0; i < tree->items.count && !node; i++) {
-        mu_vec_add(look->arena, &subjects.all)->item = tree->items.items[i];
+        mu_vec_add(ctx->arena, &subjects.all)->item = tree->items.items[i];
     }
-    state = node ? mu_doc_first_named(mu_pcmk_look_cib(look), "status") : NULL;
+    state = node ? mu_doc_first_named(mu_pcmk_context_cib(ctx), "status") : NULL;
     state = mu_doc_first_with(state, "node_state", "uname", node);
     mu_xml_walk(one, state) {
         if (mu_doc_is(one, "lrm_resource")) {
-            running_add(look, mu_doc_get(one, "id"), &subjects);
+            running_add(ctx, mu_doc_get(one, "id"), &subjects);
         }
     }
     return subjects;
 }
 
 static void
-reasons_print_xml(const struct mu_pcmk_look *look, const char *node,
+reasons_print_xml(const struct mu_pcmk_context *ctx, const char *node,
                   const struct subjects *subjects)
 {
     struct mu_text_buffer items;
 
-    if (look->item) {
-        bool is_on = mu_pcmk_look_is_on(look->item, look->node);
+    if (ctx->item) {
+        bool is_on = mu_pcmk_is_active_on(ctx->item, ctx->node);
         const char *running = is_on ? "true" : "false";
 
         mu_output_xml(mu_pcmk_xml_wrap(
-            look->arena, 1, "reason",
+            ctx->arena, 1, "reason",
             (const char *[]){"running", node ? NULL : running, "running_on",
                              is_on ? node : NULL, NULL},
-            checks_xml(look, look->item, 2)));
+            checks_xml(ctx, ctx->item, 2)));
         return;
     }
-    mu_text_buffer_init(&items, look->arena);
+    mu_text_buffer_init(&items, ctx->arena);
     for (size_t i = 0; i < subjects->all.count; i++) {
         const struct mu_tree_item *one = subjects->all.items[i].item;
         const char *running =
-            mu_pcmk_look_is_on(one, look->node) ? "true" : "false";
+            mu_pcmk_is_active_on(one, ctx->node) ? "true" : "false";
 
         mu_text_buffer_add(
             &items, "%s",
-            mu_pcmk_xml_wrap(look->arena, 3, "resource",
+            mu_pcmk_xml_wrap(ctx->arena, 3, "resource",
                              (const char *[]){"id", one->name, "running",
                                               running, "host", node, NULL},
-                             checks_xml(look, one, 4)));
+                             checks_xml(ctx, one, 4)));
     }
     mu_output_xml(mu_pcmk_xml_wrap(
-        look->arena, 1, "reason", NULL,
-        mu_pcmk_xml_wrap(look->arena, 2, "resources", NULL, items.data)));
+        ctx->arena, 1, "reason", NULL,
+        mu_pcmk_xml_wrap(ctx->arena, 2, "resources", NULL, items.data)));
 }
 
 int
-mu_pcmk_why_run(struct mu_pcmk_look *look)
+mu_pcmk_why_run(struct mu_pcmk_context *ctx)
 {
     const char *node =
-        look->call->node ? mu_pcmk_look_node(look, look->node) : NULL;
-    const struct subjects subjects = subjects_find(look, node);
+        ctx->call->node ? mu_pcmk_context_node_name(ctx, ctx->node) : NULL;
+    const struct subjects subjects = subjects_find(ctx, node);
 
-    if (look->is_xml) {
-        reasons_print_xml(look, node, &subjects);
+    if (ctx->is_xml) {
+        reasons_print_xml(ctx, node, &subjects);
         return MU_PCMK_OK;
     }
-    mu_pcmk_list_print(look->tool,
+    mu_pcmk_list_print(ctx->tool,
                        &(struct mu_pcmk_list){.title = "Resource Reasons"});
     for (size_t i = 0; i < subjects.all.count; i++) {
         const struct mu_tree_item *one = subjects.all.items[i].item;
         struct mu_pcmk_list list = {.label = "reason"};
 
-        *mu_vec_add(look->arena, &list.items) =
-            mu_text_make(look->arena, "Resource %s is %srunning%s%s", one->name,
-                         mu_pcmk_look_is_on(one, look->node) ? "" : "not ",
+        *mu_vec_add(ctx->arena, &list.items) =
+            mu_text_make(ctx->arena, "Resource %s is %srunning%s%s", one->name,
+                         mu_pcmk_is_active_on(one, ctx->node) ? "" : "not ",
                          node ? " on host " : "", node ? node : "");
-        mu_pcmk_list_print(look->tool, &list);
-        checks_print(look, one, 1);
+        mu_pcmk_list_print(ctx->tool, &list);
+        checks_print(ctx, one, 1);
     }
     return MU_PCMK_OK;
 }

@@ -127,7 +127,7 @@ assignment_write(const struct scores *scores, const struct mu_plan_score *one)
 
 /* Returns what is left of 'capacity' after the assignments to a node. */
 static const char *
-rest_of(const struct scores *scores, uint32_t node,
+remaining_capacity(const struct scores *scores, uint32_t node,
         const struct mu_pair *capacity)
 {
     int64_t rest = mu_value_score(capacity->value, 0);
@@ -185,7 +185,7 @@ capacities_write(const struct scores *scores, bool is_remaining)
 
         for (size_t j = 0; is_remaining && j < amounts.list.count; j++) {
             amounts.list.items[j].value =
-                rest_of(scores, i, &amounts.list.items[j]);
+                remaining_capacity(scores, i, &amounts.list.items[j]);
         }
         if (is_remaining) {
             lacking_add(scores, i, &amounts);

@@ -82,7 +82,7 @@ fail(int code, const char *format, ...)
 
 /* Starts a shell that works on the copy, or says how to use it. */
 static int
-enter(const struct call *call)
+shell_start(const struct call *call)
 {
     const char *shell = getenv("SHELL");
 
@@ -110,7 +110,7 @@ enter(const struct call *call)
 }
 
 static int
-leave(const struct call *call, int code)
+exit_hint_print(const struct call *call, int code)
 {
     const char *prompt = getenv("PS1");
 
@@ -140,7 +140,7 @@ copy_write(struct mu_tool *tool, const struct call *call,
                     call->what == 'r' ? "reset" : "create", call->name,
                     strerror(-error));
     }
-    return enter(call);
+    return shell_start(call);
 }
 
 static int
@@ -222,7 +222,7 @@ commit(struct mu_tool *tool, const struct call *call, const struct mu_doc *copy)
                    "Could not commit shadow instance '%s' to the CIB: %s",
                    call->name, outcome.reason);
     }
-    return leave(call, outcome.code);
+    return exit_hint_print(call, outcome.code);
 }
 
 static int
@@ -284,9 +284,9 @@ run(struct mu_tool *tool, const struct call *call)
     case 'r':
         return active_use(tool, call, NULL);
     case 's':
-        return enter(call);
+        return shell_start(call);
     case 'D':
-        return leave(call,
+        return exit_hint_print(call,
                      unlink(call->path) && errno != ENOENT
                          ? fail(MU_PCMK_ERROR,
                                 "Could not remove shadow instance '%s': %s",

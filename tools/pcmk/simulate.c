@@ -99,7 +99,7 @@ struct run {
 
 /* Tells whether any of the options 'letters' was given. */
 static bool
-has(const struct run *run, const char *letters)
+has_option(const struct run *run, const char *letters)
 {
     while (*letters && run->values[(size_t)*letters].count == 0) {
         letters++;
@@ -145,7 +145,7 @@ time_write(struct run *run)
     struct mu_arena *arena = &run->tool->arena;
     const char *utc = mu_classic_words_utc(arena, run->now_ms);
 
-    if (has(run, "t")) {
+    if (has_option(run, "t")) {
         mu_classic_page_note(run->simulation.page,
                              mu_text_make(arena,
                                           "Setting effective cluster time: %s",
@@ -186,8 +186,8 @@ status_write(struct run *run, bool is_first)
     const struct mu_classic_view view = {
         .parts =
             MU_CLASSIC_NODES | MU_CLASSIC_RESOURCES |
-            (has(run, "A") ? MU_CLASSIC_ATTRIBUTES : 0) |
-            (has(run, "c") ? MU_CLASSIC_FAILCOUNTS | MU_CLASSIC_FAILURES : 0),
+            (has_option(run, "A") ? MU_CLASSIC_ATTRIBUTES : 0) |
+            (has_option(run, "c") ? MU_CLASSIC_FAILCOUNTS | MU_CLASSIC_FAILURES : 0),
         .has_inactive = true,
         .has_failure_details = true,
         .hides_pending = !is_first};
@@ -402,7 +402,7 @@ graphs_write(struct run *run, const struct mu_snapshot *snapshot,
     struct mu_text_buffer text;
     int code = MU_PCMK_OK;
 
-    if (has(run, "G")) {
+    if (has_option(run, "G")) {
         struct mu_doc *graph = mu_pcmk_graph_make(arena, snapshot, plan);
 
         mu_text_buffer_init(&text, arena);
@@ -410,7 +410,7 @@ graphs_write(struct run *run, const struct mu_snapshot *snapshot,
         code = file_write(run, value_of(run, 'G'), &text, EXIT_IO);
         mu_doc_free(graph);
     }
-    if (!code && has(run, "D")) {
+    if (!code && has_option(run, "D")) {
         mu_text_buffer_init(&text, arena);
         mu_pcmk_graph_draw(snapshot, plan, &text);
         code = file_write(run, value_of(run, 'D'), &text, EXIT_IO);
@@ -428,13 +428,13 @@ scores_write(struct run *run, const struct mu_snapshot *snapshot,
         {"Allocation Scores and Utilization Information",
          "allocations_utilizations"}};
     const char *const *name =
-        names[has(run, "U") + (has(run, "U") && has(run, "s"))];
+        names[has_option(run, "U") + (has_option(run, "U") && has_option(run, "s"))];
     struct mu_classic_page *page = run->simulation.page;
 
     /* They are wanted with --quiet, too. */
     run->simulation.page = &run->page;
     part_open(run, name[0], name[1], NULL);
-    mu_pcmk_scores_write(snapshot, plan, has(run, "s"), has(run, "U"),
+    mu_pcmk_scores_write(snapshot, plan, has_option(run, "s"), has_option(run, "U"),
                          &run->page);
     (void)mu_classic_page_close(&run->page);
     run->simulation.page = page;
@@ -454,7 +454,7 @@ plan_run(struct run *run)
     }
     plan = mu_annotate_plan(&run->tool->arena, snapshot,
                             MU_SCHED_BARE | MU_SCHED_OUTLINE | MU_SCHED_SCORES);
-    if (has(run, "sU")) {
+    if (has_option(run, "sU")) {
         scores_write(run, snapshot, plan);
     }
     code = graphs_write(run, snapshot, plan);
@@ -463,7 +463,7 @@ plan_run(struct run *run)
         mu_pcmk_summary_write(snapshot, plan, page);
         (void)mu_classic_page_close(page);
     }
-    if (code || !has(run, "SXF")) {
+    if (code || !has_option(run, "SXF")) {
         return code;
     }
     part_open(run, "Executing Cluster Transition", "transition", NULL);
@@ -478,7 +478,7 @@ static int
 results_write(struct run *run)
 {
     const char *shadow = getenv("CIB_shadow");
-    bool is_kept = has(run, "X") || (shadow && *shadow && !run->source);
+    bool is_kept = has_option(run, "X") || (shadow && *shadow && !run->source);
     int code = cib_write(run, value_of(run, 'O'));
 
     if (code || !is_kept || !run->simulation.has_changed) {
@@ -504,19 +504,19 @@ simulate(struct run *run)
     if (!mu_doc_first_named(cib, "status")) {
         (void)mu_doc_add(cib, "status");
     }
-    if (!has(run, "t") && date_s > 0 && date_s < INT64_MAX / 1000) {
+    if (!has_option(run, "t") && date_s > 0 && date_s < INT64_MAX / 1000) {
         run->now_ms = date_s * 1000;
     }
     code = run->source || (run->tool->file && !run->is_filtered)
                ? mu_pcmk_simulate_input_check(run->tool, run->simulation.doc)
                : MU_PCMK_OK;
     code = code ? code : status_write(run, true);
-    if (!code && has(run, "udfigrbeqw")) {
+    if (!code && has_option(run, "udfigrbeqw")) {
         code = events_inject(run);
     }
     code = code ? code : cib_write(run, value_of(run, 'I'));
     /* Agents read the summary of a running cluster without asking for it. */
-    if (!code && (has(run, "RSXFsUGD") || (!run->source && !run->tool->file))) {
+    if (!code && (has_option(run, "RSXFsUGD") || (!run->source && !run->tool->file))) {
         code = plan_run(run);
     }
     return code ? code : results_write(run);
@@ -553,7 +553,7 @@ static int
 input_read(struct run *run)
 {
     const char *path = run->source                             ? run->source
-                       : has(run, "L") || isatty(STDIN_FILENO) ? NULL
+                       : has_option(run, "L") || isatty(STDIN_FILENO) ? NULL
                                                                : "-";
     struct mu_errbuf err = {.text = ""};
     size_t size = 0;
@@ -590,14 +590,14 @@ options_check(struct run *run)
                 value_of(run, *letter), *letter);
         }
     }
-    if (has(run, "t") &&
+    if (has_option(run, "t") &&
         !mu_pcmk_date_parse(&tool->arena, value_of(run, 't'), &date)) {
         return mu_pcmk_result_error(
             tool, MU_PCMK_NOT_THERE,
             "invalid value \"%s\" for --set-datetime; use ISO 8601",
             value_of(run, 't'));
     }
-    run->now_ms = has(run, "t") ? date.at_s * 1000 : mu_tool_now_ms();
+    run->now_ms = has_option(run, "t") ? date.at_s * 1000 : mu_tool_now_ms();
     for (size_t i = 0; i < run->values['F'].count && !code; i++) {
         code = spec_parse(run, run->values['F'].items[i],
                           mu_vec_add(&tool->arena, &run->failures));
@@ -625,7 +625,7 @@ options_read(struct run *run, int argc, char **argv)
         return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
                                     "unexpected argument \"%s\"", argv[optind]);
     }
-    if (has(run, "N") && !has(run, "P")) {
+    if (has_option(run, "N") && !has_option(run, "P")) {
         return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
                                     "--repeat requires --profile");
     }
@@ -637,7 +637,7 @@ profile(struct run *run)
 {
     int64_t repeats = 1;
 
-    if (has(run, "N") &&
+    if (has_option(run, "N") &&
         (mu_text_parse_int64(value_of(run, 'N'), &repeats) || repeats < 1)) {
         return mu_pcmk_result_error(
             run->tool, MU_PCMK_USAGE,
@@ -660,7 +660,7 @@ form_of(const struct run *run)
     bool is_live = !run->source && !run->tool->file;
 
     return mu_pcmk_result_wants_xml() ? MU_CLASSIC_XML
-           : has(run, "sU") && !is_live && !mu_pcmk_result_is_fancy()
+           : has_option(run, "sU") && !is_live && !mu_pcmk_result_is_fancy()
                ? MU_CLASSIC_PLAIN
                : MU_CLASSIC_FANCY;
 }
@@ -675,17 +675,17 @@ mu_pcmk_simulate_run(struct mu_tool *tool, int argc, char **argv)
 
     run->tool = tool;
     code = options_read(run, argc, argv);
-    if (code || has(run, "P")) {
+    if (code || has_option(run, "P")) {
         return code ? code : profile(run);
     }
-    run->is_quiet = has(run, "Q") && !mu_pcmk_result_wants_xml();
+    run->is_quiet = has_option(run, "Q") && !mu_pcmk_result_wants_xml();
     run->simulation =
         (struct mu_pcmk_simulation){.arena = &tool->arena,
                                     .page = run->is_quiet ? &muted : &run->page,
                                     .now_s = mu_tool_now_ms() / 1000,
-                                    .adds_nodes = has(run, "u")};
+                                    .adds_nodes = has_option(run, "u")};
     code = input_read(run);
-    if (!code && has(run, "X") &&
+    if (!code && has_option(run, "X") &&
         (run->source ? strcmp(run->source, "-") == 0 : !tool->file)) {
         code = mu_pcmk_result_error(tool, MU_PCMK_USAGE,
                                     "--in-place requires --xml-file");

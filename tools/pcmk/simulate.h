@@ -35,7 +35,7 @@ void mu_pcmk_scores_write(const struct mu_snapshot *snapshot, const struct mu_pl
 
 /* Plans for every situation in a folder, each so many times, and prints how
  * long that took. Returns an exit code. */
-int mu_pcmk_profile_run(struct mu_tool *tool, const char *folder,
+int mu_pcmk_profile_run(struct mu_tool *tool, const char *directory,
                         int64_t repeats);
 
 #endif /* MU_TOOLS_PCMK_SIMULATE_H */

@@ -20,7 +20,7 @@
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/pcmk/classic.h"
-#include "tools/pcmk/look.h"
+#include "tools/pcmk/context.h"
 #include "tools/pcmk/result.h"
 
 enum { WAIT_MS = 120000, LONG_TOLERANCE = 1000 };

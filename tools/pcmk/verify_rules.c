@@ -54,14 +54,14 @@ value_of(const struct mu_doc_element *owner, const char *set_name,
 }
 
 static const char *
-property(const struct check *check, const char *name)
+property_get(const struct check *check, const char *name)
 {
     return value_of(mu_cib_request_section(check->cib, "crm_config"),
                     "cluster_property_set", name);
 }
 
 static bool
-is_word(const char *text, const char *word)
+equals_ignoring_case(const char *text, const char *word)
 {
     return text && mu_text_casecmp(text, word) == 0;
 }
@@ -72,10 +72,10 @@ properties_check(struct check *check)
     for (const struct mu_option *option =
              mu_option_next(MU_SCOPE_CLUSTER, NULL);
          option; option = mu_option_next(MU_SCOPE_CLUSTER, option)) {
-        const char *name = option->old_name && property(check, option->old_name)
+        const char *name = option->old_name && property_get(check, option->old_name)
                                ? option->old_name
                                : option->name;
-        const char *value = property(check, name);
+        const char *value = property_get(check, name);
 
         if (value && option->type != MU_OPTION_SCORE &&
             mu_option_judge(option, value, check->findings->arena)) {
@@ -85,15 +85,15 @@ properties_check(struct check *check)
                   name, value);
         }
     }
-    check->is_fencing = mu_value_bool(property(check, "stonith-enabled"), true);
-    check->has_device = mu_value_bool(property(check, "have-watchdog"), false) ||
-                        mu_value_bool(property(check, "self-fencing"), false);
-    if (is_word(property(check, "stonith-action"), "poweroff")) {
+    check->is_fencing = mu_value_bool(property_get(check, "stonith-enabled"), true);
+    check->has_device = mu_value_bool(property_get(check, "have-watchdog"), false) ||
+                        mu_value_bool(property_get(check, "self-fencing"), false);
+    if (equals_ignoring_case(property_get(check, "stonith-action"), "poweroff")) {
         WARNING(check, "unpack_config",
                 "Support for stonith-action of 'poweroff' is " DEPRECATED
                 " (use 'off' instead)");
     }
-    if (mu_value_bool(property(check, "remove-after-stop"), false)) {
+    if (mu_value_bool(property_get(check, "remove-after-stop"), false)) {
         WARNING(check, "unpack_config",
                 "Support for the remove-after-stop cluster property "
                 "is " DEPRECATED);
@@ -110,7 +110,7 @@ node_check(struct check *check, const struct mu_doc_element *node)
         WARNING(check, "pe_create_node",
                 "More than one node entry has name '%s'", name);
     }
-    if (name && is_word(mu_doc_get(node, "type"), "ping")) {
+    if (name && equals_ignoring_case(mu_doc_get(node, "type"), "ping")) {
         WARNING(check, "pe_create_node",
                 "Support for nodes of type 'ping' (such as %s) is " DEPRECATED,
                 name);
@@ -141,15 +141,15 @@ resource_check(struct check *check, const struct mu_doc_element *resource,
     enum mu_role parsed;
 
     check->has_device |=
-        agent && is_word(mu_doc_get(agent, "class"), "stonith");
+        agent && equals_ignoring_case(mu_doc_get(agent, "class"), "stonith");
     if (value_of(resource, "meta_attributes", "restart-type")) {
         WARNING(check, "pe__unpack_resource",
                 "Support for restart-type is " DEPRECATED);
     }
-    if (is_word(requires, "fencing") && !check->is_fencing) {
+    if (equals_ignoring_case(requires, "fencing") && !check->is_fencing) {
         WARNING(check, "unpack_requires",
                 "%s requires fencing but fencing is disabled", id);
-    } else if (is_word(requires, "unfencing") && !check->is_fencing) {
+    } else if (equals_ignoring_case(requires, "unfencing") && !check->is_fencing) {
         WARNING(check, "unpack_requires",
                 "Resetting \"requires\" for %s to \"quorum\" because fencing "
                 "is disabled",
@@ -160,7 +160,7 @@ resource_check(struct check *check, const struct mu_doc_element *resource,
               "Resetting 'requires' for %s to '%s' because '%s' is not valid",
               id, check->is_fencing ? "fencing" : "quorum", requires);
     }
-    if (role && !is_word(role, "default") &&
+    if (role && !equals_ignoring_case(role, "default") &&
         !mu_names_parse_role(role, &parsed)) {
         ERROR(check, "text2role", "Unknown role: %s", role);
         ERROR(check, "get_target_role",
@@ -197,14 +197,14 @@ constraint_check(struct check *check, const struct mu_doc_element *constraint,
                 "Support for 'score' in rsc_order is " DEPRECATED
                 " (use 'kind' instead)");
     }
-    if (is_word(mu_doc_get(constraint, "kind"), "Serialize") &&
+    if (equals_ignoring_case(mu_doc_get(constraint, "kind"), "Serialize") &&
         mu_value_bool(mu_doc_get(constraint, "symmetrical"), false)) {
         WARNING(check, "get_ordering_symmetry",
                 "Ignoring symmetrical for '%s' because not valid with kind of "
                 "'Serialize'",
                 id);
     }
-    if (ticket && is_word(mu_doc_get(constraint, "loss-policy"), "fence") &&
+    if (ticket && equals_ignoring_case(mu_doc_get(constraint, "loss-policy"), "fence") &&
         !check->is_fencing) {
         ERROR(check, "rsc_ticket_new",
               "Resetting 'loss-policy' for ticket '%s' to 'stop' because "
@@ -225,7 +225,7 @@ op_check(struct check *check, const struct mu_doc_element *op, const char *id)
     }
     for (const struct mu_doc_element *one = mu_doc_first(mu_doc_parent(op));
          one != op; one = mu_doc_next(one)) {
-        if (is_word(mu_doc_get(one, "name"), name) && mu_doc_get(one, "id") &&
+        if (equals_ignoring_case(mu_doc_get(one, "name"), name) && mu_doc_get(one, "id") &&
             mu_value_duration_ms(mu_doc_get(one, "interval"), 0) == interval) {
             ERROR(check, "is_op_dup",
                   "Operation %s is duplicate of %s (do not use same name and "
@@ -263,7 +263,7 @@ node_state_check(struct check *check, const struct mu_doc_element *state,
 }
 
 static void
-each(struct check *check, const char *section, const char *names,
+elements_visit(struct check *check, const char *section, const char *names,
      void (*visit)(struct check *, const struct mu_doc_element *, const char *))
 {
     const struct mu_doc_element *top =
@@ -288,7 +288,7 @@ mu_pcmk_verify_rules(struct mu_pcmk_findings *findings,
     mu_xml_foreach(node, nodes) {
         node_check(&check, node);
     }
-    each(&check, "resources", "primitive group clone master", resource_check);
+    elements_visit(&check, "resources", "primitive group clone master", resource_check);
     if (check.is_fencing && !check.has_device) {
         ERROR(&check, "unpack_resources",
               "Resource start-up disabled since no STONITH resources have been "
@@ -300,8 +300,8 @@ mu_pcmk_verify_rules(struct mu_pcmk_findings *findings,
               "NOTE: Clusters with shared data need STONITH to ensure data "
               "integrity");
     }
-    each(&check, "status", "node_state", node_state_check);
-    each(&check, "constraints",
+    elements_visit(&check, "status", "node_state", node_state_check);
+    elements_visit(&check, "constraints",
          "rsc_location rsc_colocation rsc_order rsc_ticket", constraint_check);
-    each(&check, "resources", "op", op_check);
+    elements_visit(&check, "resources", "op", op_check);
 }

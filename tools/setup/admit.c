@@ -35,7 +35,7 @@
 
 enum {
     OPEN_MS = 30 * 60 * 1000,
-    LOOK_MS = 60000, /* Between two looks at the clock. */
+    CLOCK_POLL_MS = 60000, /* Between two looks at the clock. */
     HELLO_MS = 10000,
     JOINED_MS = 300000,
     ATTEMPTS_MAX = 10, /* Handshakes that fail, until nobody may join. */
@@ -61,7 +61,7 @@ struct admit {
 };
 
 static int
-code_draw(struct admit *admit)
+code_generate(struct admit *admit)
 {
     unsigned char random[MU_INVITE_RANDOM_SIZE];
 
@@ -293,7 +293,7 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
                 .absent = node.name},
             &err);
     }
-    if (code_draw(admit)) {
+    if (code_generate(admit)) {
         admit->end_ms = 0; /* Nobody comes in by a code that was used. */
         return;
     }
@@ -338,7 +338,7 @@ remotes_serve(struct admit *admit, const struct mu_setup_remote_candidate *batch
     if (admit->left > 0) {
         admit->left -= (int64_t)joined;
         admit->end_ms = admit->left > 0 ? admit->end_ms : 0;
-    } else if (code_draw(admit)) {
+    } else if (code_generate(admit)) {
         admit->end_ms = 0;
     } else {
         (void)mu_setup_channel_send(batch->channel, json_pack("{s:s}", "next", command_of(admit)));
@@ -371,7 +371,7 @@ connections_serve(struct admit *admit)
 }
 
 static void
-holder_end(int fd)
+lock_holder_stop(int fd)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
@@ -393,7 +393,7 @@ lock_take(void)
         if (fcntl(fd, F_SETLK, &lock) == 0) {
             return 0;
         }
-        holder_end(fd);
+        lock_holder_stop(fd);
         (void)usleep(PAUSE_US);
     }
     return -EBUSY;
@@ -405,7 +405,7 @@ mu_setup_admit_end(void)
     int fd = open(lock_path, O_RDWR | O_CLOEXEC);
 
     if (fd >= 0) {
-        holder_end(fd);
+        lock_holder_stop(fd);
         (void)close(fd);
     }
 }
@@ -421,7 +421,7 @@ serve(struct admit *admit)
 
         if (poll(&ready, 1,
                  left_ms < 0         ? 0
-                 : left_ms > LOOK_MS ? LOOK_MS
+                 : left_ms > CLOCK_POLL_MS ? CLOCK_POLL_MS
                                      : (int)left_ms) <= 0) {
             continue;
         }
@@ -432,7 +432,7 @@ serve(struct admit *admit)
 
 /* The parent returns when the child listens; its exit code is then the answer. */
 static int
-background_begin(struct admit *admit)
+background_start(struct admit *admit)
 {
     struct mu_tool *tool = admit->tool;
     int pipes[2];
@@ -490,7 +490,7 @@ invitation_print(const struct admit *admit, int64_t open_ms)
 }
 
 static int
-admit_begin(struct admit admit, int64_t open_ms)
+admit_start(struct admit admit, int64_t open_ms)
 {
     struct mu_tool *tool = admit.tool;
     const struct mu_ringconf_node *node = NULL;
@@ -529,11 +529,11 @@ admit_begin(struct admit admit, int64_t open_ms)
     admit.address = node->addresses[0];
     open_ms = open_ms > 0 ? open_ms : OPEN_MS;
     admit.end_ms = mu_clock_now().ms + open_ms;
-    if (code_draw(&admit)) {
+    if (code_generate(&admit)) {
         return mu_tool_fail(tool,
                             "cannot generate random numbers for the join code");
     }
-    code = background_begin(&admit);
+    code = background_start(&admit);
     if (!code) {
         invitation_print(&admit, open_ms);
     }
@@ -541,9 +541,9 @@ admit_begin(struct admit admit, int64_t open_ms)
 }
 
 int
-mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms)
+mu_setup_admit_start(struct mu_tool *tool, int64_t open_ms)
 {
-    return admit_begin((struct admit){.tool = tool}, open_ms);
+    return admit_start((struct admit){.tool = tool}, open_ms);
 }
 
 static int
@@ -573,8 +573,8 @@ remotes_run(struct mu_tool *tool, int64_t open_ms)
                          admit.offer.guest ? "one guest node" : "remote nodes");
         return MU_TOOL_OK;
     }
-    code = mu_setup_machine_begin(tool, &machine);
-    return code ? code : admit_begin(admit, open_ms);
+    code = mu_setup_machine_inspect(tool, &machine);
+    return code ? code : admit_start(admit, open_ms);
 }
 
 int
@@ -606,7 +606,7 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
     if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
-    code = tool->is_dry_run ? MU_TOOL_OK : mu_setup_machine_begin(tool, &machine);
+    code = tool->is_dry_run ? MU_TOOL_OK : mu_setup_machine_inspect(tool, &machine);
     code = code ? code : mu_setup_self_fencing_read(tool, &self_fencing);
     if (!code && tool->is_dry_run) {
         mu_output_line("This node would accept join requests, one machine at a "
@@ -615,5 +615,5 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
         return MU_TOOL_OK;
     }
     code = code ? code : mu_setup_self_fencing_apply(tool, &self_fencing);
-    return code ? code : mu_setup_admit_begin(tool, open_ms);
+    return code ? code : mu_setup_admit_start(tool, open_ms);
 }

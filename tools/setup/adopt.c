@@ -29,7 +29,7 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
     (void)unlink(adopt->from.saved_cib);
     (void)unlink(adopt->to.saved_cib);
     (void)unlink(MU_ADOPT_RETURNING);
-    code = mu_handover_begin(tool, &adopt->from.manager, before);
+    code = mu_handover_start(tool, &adopt->from.manager, before);
     if (!code) {
         code = mu_setup_manager_cib(tool, &adopt->from.manager, &cib);
     }
@@ -90,7 +90,7 @@ old_log_rotate(const struct mu_adopt *adopt)
 
 /* Changes a node on which the old manager runs, with the CIB 'cib'. */
 static int
-change(struct mu_adopt *adopt, const struct mu_doc *cib)
+node_hand_over(struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     const char *left = "";
     int code = mu_adopt_check(adopt, cib);
@@ -208,7 +208,7 @@ run(struct mu_adopt *adopt)
     int code = MU_TOOL_OK;
 
     if (access(adopt->from.saved_cib, F_OK) == 0 &&
-        (cib ? mu_handover_is_blank(cib)
+        (cib ? mu_handover_is_unconfigured(cib)
              : !mu_setup_manager_has_config(adopt->tool, from))) {
         code = cancel(adopt, cib);
     } else if (!is_active) {
@@ -217,7 +217,7 @@ run(struct mu_adopt *adopt)
         if (!cib) {
             code = mu_setup_manager_cib(adopt->tool, from, &cib);
         }
-        code = code ? code : change(adopt, cib);
+        code = code ? code : node_hand_over(adopt, cib);
     }
     return code;
 }
@@ -240,7 +240,7 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
     if (argc > 0) {
         return mu_error_unexpected(tool, argv[0]);
     }
-    code = mu_setup_machine_begin(tool, &adopt.machine);
+    code = mu_setup_machine_inspect(tool, &adopt.machine);
     if (code) {
         return code;
     }

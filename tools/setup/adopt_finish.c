@@ -36,7 +36,7 @@ progress_get(const struct mu_adopt *adopt, const char **ret_absent)
         return PROGRESS_UNKNOWN;
     }
     *ret_absent = mu_adopt_find_others(adopt, cib, false);
-    if (!mu_handover_is_blank(cib) && !mu_handover_is_marked(cib)) {
+    if (!mu_handover_is_unconfigured(cib) && !mu_handover_is_marked(cib)) {
         progress = PROGRESS_DONE;
     } else if (**ret_absent || !mu_adopt_has_started(adopt, cib)) {
         progress = PROGRESS_WAITING;

@@ -36,7 +36,7 @@ struct facts {
 };
 
 static bool
-sbd_ask(const char *verb)
+sbd_query(const char *verb)
 {
     return mu_setup_machine_systemctl(verb, "sbd");
 }
@@ -65,7 +65,7 @@ facts_read(const struct mu_adopt *adopt, const struct mu_doc *cib)
     struct mu_arena *arena = &adopt->tool->arena;
     struct facts facts = {.policy.disk_device = MU_CONFIG_NONE,
                           .settings = mu_arena_new(arena, struct mu_sbd_settings, 1),
-                          .is_active = sbd_ask("is-active")};
+                          .is_active = sbd_query("is-active")};
     struct mu_snapshot *snapshot;
     struct mu_text_buffer text;
 
@@ -78,10 +78,10 @@ facts_read(const struct mu_adopt *adopt, const struct mu_doc *cib)
     mu_sbd_read_settings(facts.settings);
     facts.is_needed = facts.policy.least_ms != 0 || facts.policy.disk_device != MU_CONFIG_NONE;
     if (adopt->to.manager.is_ours) {
-        facts.is_stopping = facts.is_active || sbd_ask("is-enabled");
+        facts.is_stopping = facts.is_active || sbd_query("is-enabled");
     } else {
         facts.is_starting =
-            !facts.is_active && (facts.is_needed || exists(disabled_file)) && sbd_ask("cat");
+            !facts.is_active && (facts.is_needed || exists(disabled_file)) && sbd_query("cat");
     }
     return facts;
 }
@@ -170,7 +170,7 @@ guard_obstacle_find(const struct mu_adopt *adopt, const struct facts *facts)
 }
 
 static bool
-is_watched(const struct mu_sbd_settings *settings, const char *path)
+is_sbd_disk(const struct mu_sbd_settings *settings, const char *path)
 {
     char *device = realpath(path, NULL);
     bool is_found = false;
@@ -198,7 +198,7 @@ sbd_obstacle_find(struct mu_tool *tool, const struct facts *facts)
                    : NULL;
     }
     for (uint32_t i = 0; i < facts->policy.disks_count; i++) {
-        if (!is_watched(settings, facts->policy.disks[i])) {
+        if (!is_sbd_disk(settings, facts->policy.disks[i])) {
             return mu_text_make(&tool->arena,
                                 "sbd would not read the poison pills on disk \"%s\"; add the "
                                 "disk to SBD_DEVICE in /etc/default/sbd on each node",
@@ -346,7 +346,7 @@ mu_adopt_sbd_stop(const struct mu_adopt *adopt)
     if (record_set(tool, disabled_file)) {
         return MU_TOOL_FAILED;
     }
-    if (sbd_ask("cat") && !sbd_ask("disable")) {
+    if (sbd_query("cat") && !sbd_query("disable")) {
         return mu_tool_fail(tool, "cannot disable sbd; for the cause, run \"systemctl disable "
                                   "sbd\"");
     }
@@ -357,7 +357,7 @@ mu_adopt_sbd_stop(const struct mu_adopt *adopt)
         return MU_TOOL_FAILED;
     }
     /* Its ExecStop finds no process to kill. */
-    (void)sbd_ask("reset-failed");
+    (void)sbd_query("reset-failed");
     (void)mu_setup_machine_run(
         (const char *[]){"systemctl", "stop", "--no-block", pacemaker.service, NULL}, true);
     return stop_wait(tool, pacemaker.service, &pacemaker);
@@ -369,7 +369,7 @@ mu_adopt_sbd_enable(const struct mu_adopt *adopt)
     if (!exists(disabled_file)) {
         return MU_TOOL_OK;
     }
-    return sbd_ask("enable") ? record_set(adopt->tool, enabled_file)
+    return sbd_query("enable") ? record_set(adopt->tool, enabled_file)
                              : mu_tool_fail(adopt->tool, "cannot enable sbd; for the cause, run "
                                                          "\"systemctl enable sbd\"");
 }

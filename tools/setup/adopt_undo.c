@@ -38,7 +38,7 @@ mu_adopt_print_remedy(const struct mu_adopt *adopt)
 }
 
 static struct mu_adopt
-reversed(const struct mu_adopt *adopt)
+reverse_handover(const struct mu_adopt *adopt)
 {
     return (struct mu_adopt){.tool = adopt->tool,
                              .machine = adopt->machine,
@@ -51,7 +51,7 @@ reversed(const struct mu_adopt *adopt)
 static int
 cluster_restore(const struct mu_adopt *adopt)
 {
-    struct mu_adopt back = reversed(adopt);
+    struct mu_adopt back = reverse_handover(adopt);
     bool is_restarted = adopt->is_switching || adopt->changed_count > 0;
 
     mu_adopt_start_return(&adopt->to, &adopt->from);
@@ -115,7 +115,7 @@ can_stop(const struct mu_adopt *adopt)
     const struct mu_setup_manager *to = &adopt->to.manager;
     MU_XML_AUTO struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, to);
 
-    return cib ? mu_handover_is_blank(cib) || mu_handover_is_in_maintenance(cib)
+    return cib ? mu_handover_is_unconfigured(cib) || mu_handover_is_in_maintenance(cib)
                : !mu_setup_manager_is_active(to) ||
                      !mu_setup_manager_has_config(adopt->tool, to);
 }

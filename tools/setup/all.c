@@ -19,7 +19,7 @@ enum { START_MS = 120000 };
 static int
 cluster_read(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
 {
-    int code = mu_setup_machine_begin(tool, ret_machine);
+    int code = mu_setup_machine_inspect(tool, ret_machine);
 
     if (!code && !mu_setup_machine_conf(ret_machine)) {
         return mu_tool_fail(tool, "this machine is not a cluster node; run "
@@ -174,7 +174,7 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
 /* Runs 'command' on the other nodes whose daemon is down, except those marked
  * in 'has_failed'. Returns false if it has failed on one. */
 static bool
-others_run(struct mu_tool *tool, const struct mu_ringconf *conf,
+run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf,
            const char *command, bool *has_failed)
 {
     const struct mu_ringconf_node *local = mu_setup_peers_local(conf);
@@ -219,7 +219,7 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
                   ? "systemctl start --no-block musterd corosync-qdevice"
                   : "systemctl start --no-block musterd";
     has_failed = mu_arena_new(&tool->arena, bool, machine.conf.nodes_count);
-    if (!others_run(tool, &machine.conf, "true", has_failed) &&
+    if (!run_on_other_nodes(tool, &machine.conf, "true", has_failed) &&
         !tool->is_forced) {
         return mu_tool_fail(tool,
                             "no node was started: some nodes are unreachable, "
@@ -231,7 +231,7 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
         mu_output_format("On each node: %s\n", command);
         return MU_TOOL_OK;
     }
-    is_good = others_run(tool, &machine.conf, command, has_failed);
+    is_good = run_on_other_nodes(tool, &machine.conf, command, has_failed);
     if (mu_setup_machine_run((const char *[]){"sh", "-c", command, NULL},
                              false)) {
         return mu_tool_fail(tool, "cannot start musterd on this node; see "

@@ -130,7 +130,7 @@ mu_setup_backup_run(struct mu_tool *tool, int argc, char **argv)
                             "choose another name, or use --force to replace it",
                             argv[0]);
     }
-    code = mu_setup_machine_begin(tool, &machine);
+    code = mu_setup_machine_inspect(tool, &machine);
     if (!code) {
         code = collect(tool, &machine, &archive);
     }

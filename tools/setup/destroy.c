@@ -331,11 +331,11 @@ mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
                              "node, run \"muster cluster remove NODE\"",
                              argv[0]);
     }
-    code = mu_setup_machine_begin(tool, &destroy.machine);
+    code = mu_setup_machine_inspect(tool, &destroy.machine);
     if (code) {
         return code;
     }
-    if (mu_setup_remote_is_here(tool) && !mu_setup_state_has_config(tool)) {
+    if (mu_setup_remote_is_configured(tool) && !mu_setup_state_has_config(tool)) {
         return mu_setup_remote_destroy(tool);
     }
     destroy.status = mu_setup_machine_status(tool);

@@ -76,7 +76,7 @@ is_mark_property(const struct mu_doc_element *element)
 }
 
 static bool
-is_rival_property(const struct mu_doc_element *element)
+is_conflicting_property(const struct mu_doc_element *element)
 {
     return is_maintenance_off(element) && !is_mark_property(element);
 }
@@ -108,7 +108,7 @@ mu_handover_is_in_maintenance(const struct mu_doc *cib)
 }
 
 bool
-mu_handover_is_blank(const struct mu_doc *cib)
+mu_handover_is_unconfigured(const struct mu_doc *cib)
 {
     const struct mu_doc_element *properties = mu_cib_request_section(cib, "crm_config");
     const struct mu_doc_element *resources = mu_cib_request_section(cib, "resources");
@@ -256,7 +256,7 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager,
 }
 
 static bool
-is_carried(const char *name)
+is_attribute_copied(const char *name)
 {
     return name && *name != '#' && strcmp(name, "shutdown") != 0 &&
            strcmp(name, "probe_complete") != 0;
@@ -271,7 +271,7 @@ is_lost_status(const struct mu_doc_element *element)
             mu_doc_parent(mu_doc_parent(element));
 
         return owner && mu_doc_is(owner, "transient_attributes") &&
-               !is_carried(mu_doc_get(element, "name"));
+               !is_attribute_copied(mu_doc_get(element, "name"));
     }
     return mu_doc_is(element, "lrm_resource") && mu_xml_has(element, "class", "stonith");
 }
@@ -350,7 +350,7 @@ attributes_write(const struct mu_doc_element *state,
         id);
     mu_xml_walk(one, state) {
         if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") &&
-            is_carried(mu_doc_get(one, "name"))) {
+            is_attribute_copied(mu_doc_get(one, "name"))) {
             mu_text_buffer_add(text, "<nvpair id=\"" MARK_ID "-%s-%u\" name=\"",
                                id, count++);
             mu_doc_write_value(mu_doc_get(one, "name"), text);
@@ -398,11 +398,11 @@ property_delete(struct mu_tool *tool, const struct mu_setup_manager *manager,
 }
 
 int
-mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
+mu_handover_start(struct mu_tool *tool, const struct mu_setup_manager *from,
                   const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = mu_cib_request_section(cib, "crm_config");
-    const struct mu_doc_element *off = match_find(top, top, is_rival_property);
+    const struct mu_doc_element *off = match_find(top, top, is_conflicting_property);
     const struct mu_doc_element *own = match_find(top, top, is_mark_property);
     const char *mark = mu_text_make(
         &tool->arena,
@@ -421,7 +421,7 @@ mu_handover_begin(struct mu_tool *tool, const struct mu_setup_manager *from,
     }
     /* These could take precedence over the mark. */
     for (; off && !code;
-         off = match_find(mu_doc_walk(off, top), top, is_rival_property)) {
+         off = match_find(mu_doc_walk(off, top), top, is_conflicting_property)) {
         code = property_delete(tool, from, "nvpair", mu_doc_get(off, "id"));
     }
     top = mu_cib_request_section(cib, "nodes");
@@ -458,7 +458,7 @@ mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
 /* ---- Carrying ------------------------------------------------------------ */
 
 static int
-attributes_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
+attributes_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
                  const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = mu_cib_request_section(cib, "nodes");
@@ -482,7 +482,7 @@ attributes_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
 
 /* The words that make a ticket what 'state' says. */
 static const char *const *
-ticket_words(struct mu_tool *tool, const struct mu_doc_element *state)
+ticket_arguments(struct mu_tool *tool, const struct mu_doc_element *state)
 {
     unsigned count = mu_doc_attributes_count(state);
     const char **words =
@@ -513,7 +513,7 @@ is_ticket(const struct mu_doc_element *element)
 }
 
 static int
-tickets_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
+tickets_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
               const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = mu_doc_root(cib);
@@ -522,14 +522,14 @@ tickets_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
     for (const struct mu_doc_element *one = top; one && !code;
          one = mu_doc_walk(one, top)) {
         if (is_ticket(one)) {
-            code = step_run(tool, to, "set a ticket", ticket_words(tool, one));
+            code = step_run(tool, to, "set a ticket", ticket_arguments(tool, one));
         }
     }
     return code;
 }
 
 static int
-configuration_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
+configuration_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
                     const struct mu_doc *cib)
 {
     MU_XML_AUTO struct mu_doc *bare = mu_doc_copy(cib);
@@ -562,17 +562,17 @@ mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
         return code;
     }
     /* What the manager has already is at least as new as what was saved. */
-    source = saved && mu_handover_is_blank(live) ? saved : live;
+    source = saved && mu_handover_is_unconfigured(live) ? saved : live;
     top = mu_doc_root(live);
     nodes = mu_cib_request_section(source, "nodes");
     if (source == saved || match_find(nodes, nodes, is_saved_set)) {
-        code = attributes_carry(tool, to, source);
+        code = attributes_copy(tool, to, source);
         if (!code && saved &&
             (source == saved || !match_find(top, top, is_ticket))) {
-            code = tickets_carry(tool, to, saved);
+            code = tickets_copy(tool, to, saved);
         }
         if (!code) {
-            code = configuration_carry(tool, to, source);
+            code = configuration_copy(tool, to, source);
         }
     }
     mu_doc_free(live);

@@ -27,7 +27,7 @@ bool mu_handover_is_marked(const struct mu_doc *cib);
 bool mu_handover_is_in_maintenance(const struct mu_doc *cib);
 
 /* Returns whether 'cib' has only what a manager writes by itself. */
-bool mu_handover_is_blank(const struct mu_doc *cib);
+bool mu_handover_is_unconfigured(const struct mu_doc *cib);
 
 /* Writes 'cib' to 'path' in MU_HANDOVER_DIRECTORY. Returns an exit code. */
 MU_NODISCARD int mu_handover_save(struct mu_tool *tool,
@@ -40,7 +40,7 @@ MU_NODISCARD int mu_handover_check(struct mu_tool *tool,
                                    const struct mu_doc *cib);
 
 /* Puts 'from', whose CIB is 'cib', into maintenance. Returns an exit code. */
-MU_NODISCARD int mu_handover_begin(struct mu_tool *tool,
+MU_NODISCARD int mu_handover_start(struct mu_tool *tool,
                                    const struct mu_setup_manager *from,
                                    const struct mu_doc *cib);
 

@@ -67,14 +67,14 @@ mu_setup_addresses(struct mu_tool *tool, const char *text,
 /* What is there already: nothing, an example, this very cluster, or something
  * that is not ours to touch. */
 static int
-look(struct mu_tool *tool, struct init *init)
+existing_config_check(struct mu_tool *tool, struct init *init)
 {
     const char *text = mu_setup_machine_conf(&init->machine);
     struct mu_ringconf found;
     int code;
 
     if (!text) {
-        return mu_setup_peers_check_alone(tool);
+        return mu_setup_peers_check_none(tool);
     }
     mu_ringconf_read(&tool->arena, text, &found);
     if (mu_ringconf_is_example(&found)) {
@@ -133,7 +133,7 @@ device_check(struct mu_tool *tool, const char *host)
 /* One qnetd distinguishes its clusters by their names alone, so the default name
  * is made unique. */
 static const char *
-name_ask(struct mu_tool *tool, const char *uuid)
+name_prompt(struct mu_tool *tool, const char *uuid)
 {
     const char *name = mu_text_make(&tool->arena, "muster-%.6s", uuid);
     char line[MU_NAME_SIZE_MAX];
@@ -167,7 +167,7 @@ identity_make(struct mu_tool *tool, struct init *init)
     conf->cluster_uuid =
         mu_text_make(&tool->arena, "%016llx%016llx", random[0], random[1]);
     conf->cluster_name = init->name     ? init->name
-                         : init->device ? name_ask(tool, conf->cluster_uuid)
+                         : init->device ? name_prompt(tool, conf->cluster_uuid)
                                         : "muster";
     if (!*conf->cluster_name || strpbrk(conf->cluster_name, "{}\r\n")) {
         return mu_tool_usage(tool, "invalid cluster name: it must not be empty "
@@ -179,16 +179,16 @@ identity_make(struct mu_tool *tool, struct init *init)
 static int
 plan(struct mu_tool *tool, struct init *init)
 {
-    struct mu_pace pace;
+    struct mu_token_profile profile;
     int code;
 
-    if (!mu_pace_choose(init->failover ? init->failover : "normal", 0, &pace)) {
+    if (!mu_token_profile_choose(init->failover ? init->failover : "normal", 0, &profile)) {
         return mu_tool_usage(tool,
                              "invalid value \"%s\" for --failover: "
                              "expected fast, normal or patient",
                              init->failover);
     }
-    code = look(tool, init);
+    code = existing_config_check(tool, init);
     if (code || init->is_again) {
         return code;
     }
@@ -210,34 +210,34 @@ plan(struct mu_tool *tool, struct init *init)
     init->conf = (struct mu_ringconf){
         .nodes = &init->node,
         .nodes_count = 1,
-        .pace = pace,
+        .pace = profile,
         .device_host = init->device,
     };
     return code ? code : identity_make(tool, init);
 }
 
 static void
-say_pace(const struct mu_ringconf *conf)
+print_token_profile(const struct mu_ringconf *conf)
 {
     uint32_t nodes = conf->nodes_count < 2 ? 2 : conf->nodes_count;
-    uint32_t token_ms = mu_pace_token_ms(&conf->pace, nodes);
+    uint32_t token_ms = mu_token_profile_token_ms(&conf->pace, nodes);
 
     if (conf->device_host) {
         mu_output_format("  failover %s: a node failure is detected after up "
                          "to %u ms, including the quorum device's timeout\n",
                          conf->pace.name,
-                         mu_pace_device_lost_ms(&conf->pace, nodes));
+                         mu_token_profile_device_lost_ms(&conf->pace, nodes));
         return;
     }
     mu_output_format("  failover %s: a node failure is detected after %u ms "
                      "(token timeout %u ms, consensus %u ms)\n",
                      conf->pace.name ? conf->pace.name : "custom",
-                     mu_pace_lost_ms(&conf->pace, nodes), token_ms,
-                     mu_pace_lost_ms(&conf->pace, nodes) - token_ms);
+                     mu_token_profile_lost_ms(&conf->pace, nodes), token_ms,
+                     mu_token_profile_lost_ms(&conf->pace, nodes) - token_ms);
 }
 
 static void
-say_plan(const struct init *init)
+print_plan(const struct init *init)
 {
     if (init->is_again) {
         mu_output_format("This machine is already node %s of cluster \"%s\".\n",
@@ -249,7 +249,7 @@ say_plan(const struct init *init)
                      "node:\n"
                      "  node %s, address %s\n",
                      init->conf.cluster_name, init->node.name, init->address);
-    say_pace(&init->conf);
+    print_token_profile(&init->conf);
     if (init->conf.device_host) {
         mu_output_format(
             "  use the quorum device on %s (the connection is not encrypted)\n",
@@ -324,7 +324,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (argc > 0) {
         return mu_error_unexpected(tool, argv[0]);
     }
-    code = mu_setup_machine_begin(tool, &init.machine);
+    code = mu_setup_machine_inspect(tool, &init.machine);
     code = code ? code : mu_setup_remote_check_none(tool);
     if (!code) {
         code = mu_setup_self_fencing_read(tool, &init.self_fencing);
@@ -335,7 +335,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    say_plan(&init);
+    print_plan(&init);
     if (tool->is_dry_run) {
         return MU_TOOL_OK;
     }
@@ -348,5 +348,5 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
                          init.conf.cluster_name);
         code = mu_setup_self_fencing_apply(tool, &init.self_fencing);
     }
-    return code ? code : mu_setup_admit_begin(tool, 0);
+    return code ? code : mu_setup_admit_start(tool, 0);
 }

@@ -33,7 +33,7 @@ struct join {
 /* What is there already must not be lost. Sets '*ret_is_done' when this is a
  * node of a cluster that runs. */
 static int
-look(struct mu_tool *tool, struct join *join, bool *ret_is_done)
+existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done)
 {
     const char *text = mu_setup_machine_conf(&join->machine);
     struct mu_ringconf conf;
@@ -41,7 +41,7 @@ look(struct mu_tool *tool, struct join *join, bool *ret_is_done)
 
     *ret_is_done = false;
     if (!text) {
-        return mu_setup_peers_check_alone(tool);
+        return mu_setup_peers_check_none(tool);
     }
     mu_ringconf_read(&tool->arena, text, &conf);
     if (mu_ringconf_is_example(&conf)) {
@@ -282,7 +282,7 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
         code = mu_setup_self_fencing_refuse(tool);
         return code ? code : mu_setup_remote_join(tool, argv[0], argv[1]);
     }
-    code = mu_setup_machine_begin(tool, &join.machine);
+    code = mu_setup_machine_inspect(tool, &join.machine);
     code = code ? code : mu_setup_remote_check_none(tool);
     if (!code) {
         join.node = (struct mu_ringconf_node){.name = join.machine.name,
@@ -294,7 +294,7 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
         code = mu_setup_self_fencing_read(tool, &join.self_fencing);
     }
     if (!code) {
-        code = look(tool, &join, &is_done);
+        code = existing_config_check(tool, &join, &is_done);
     }
     if (code) {
         return code;

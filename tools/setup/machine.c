@@ -99,7 +99,7 @@ mu_setup_machine_use_key(struct mu_setup_machine *machine,
 }
 
 int
-mu_setup_machine_begin(struct mu_tool *tool,
+mu_setup_machine_inspect(struct mu_tool *tool,
                        struct mu_setup_machine *ret_machine)
 {
     static const char *const services[MU_SETUP_SERVICES_COUNT] = {

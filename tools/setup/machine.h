@@ -7,7 +7,7 @@
  *
  * Corosync's configuration and key, and whether its service and ours start at
  * boot. Invariant: after mu_setup_machine_undo() files and services are as they
- * were when mu_setup_machine_begin() looked. */
+ * were when mu_setup_machine_inspect() looked. */
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -53,7 +53,7 @@ struct mu_setup_machine {
 };
 
 /* Looks at what there is. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_begin(struct mu_tool *tool,
+MU_NODISCARD int mu_setup_machine_inspect(struct mu_tool *tool,
                                         struct mu_setup_machine *ret_machine);
 
 /* Takes the key to be the file that 'conf' names. Returns an exit code. */

@@ -48,7 +48,7 @@ static const struct command {
 };
 
 static int
-place_check(const struct mu_tool *tool, enum place place)
+node_kind_check(const struct mu_tool *tool, enum place place)
 {
     if (place == PLACE_MEMBER && mu_local_daemon_is_remote()) {
         return mu_tool_fail(tool, MU_LOCAL_DAEMON_MEMBERS_ONLY);
@@ -75,7 +75,7 @@ run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
             code = mu_arguments_parse(tool, &rows[i], &argc, argv);
         }
     }
-    code = code ? code : place_check(tool, command->place);
+    code = code ? code : node_kind_check(tool, command->place);
     code = code ? code : command->run(tool, argc, argv);
     return !code && command->settles ? mu_client_settle(tool) : code;
 }

@@ -17,7 +17,7 @@ enum { PROGRAM_MS = 300000, PATH_SIZE = 1024 };
 struct mu_setup_manager
 mu_setup_manager_get(struct mu_tool *tool, bool is_ours)
 {
-    char folder[PATH_SIZE];
+    char directory[PATH_SIZE];
     ssize_t length;
 
     if (!is_ours) {
@@ -25,11 +25,11 @@ mu_setup_manager_get(struct mu_tool *tool, bool is_ours)
                                          "/var/lib/pacemaker/cib", false};
     }
     /* Ours are beside this program. */
-    length = readlink("/proc/self/exe", folder, sizeof(folder) - 1);
-    folder[length > 0 ? length : 0] = '\0';
-    folder[strrchr(folder, '/') ? strrchr(folder, '/') - folder : 0] = '\0';
+    length = readlink("/proc/self/exe", directory, sizeof(directory) - 1);
+    directory[length > 0 ? length : 0] = '\0';
+    directory[strrchr(directory, '/') ? strrchr(directory, '/') - directory : 0] = '\0';
     return (struct mu_setup_manager){
-        "Muster", "musterd", mu_text_make(&tool->arena, "%s/pcmk", folder),
+        "Muster", "musterd", mu_text_make(&tool->arena, "%s/pcmk", directory),
         mu_setup_state_directory(tool), true};
 }
 

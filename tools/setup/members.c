@@ -95,7 +95,7 @@ query_of(struct mu_tool *tool, const json_t *change)
 
 /* Queries all nodes; '*ret_machines' has their replies. */
 static int
-ask(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
+members_query(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
 {
     const struct mu_node_query query = query_of(tool, change);
 
@@ -108,7 +108,7 @@ send_all(struct mu_tool *tool, const json_t *change, const char *absent, struct 
 {
     json_auto_t *machines = NULL;
 
-    return ask(tool, change, &machines) || json_array_size(machines) == 0 ||
+    return members_query(tool, change, &machines) || json_array_size(machines) == 0 ||
                    has_problem(machines, absent, err)
                ? -EIO
                : 0;
@@ -216,7 +216,7 @@ mu_setup_members_change(struct mu_tool *tool,
             error = reload(err);
         }
         if (error) {
-            (void)ask(tool, change->undo, &ignored);
+            (void)members_query(tool, change->undo, &ignored);
         }
     }
     json_decref(change->change);

@@ -70,7 +70,7 @@ mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf,
 }
 
 int
-mu_setup_peers_check_alone(struct mu_tool *tool)
+mu_setup_peers_check_none(struct mu_tool *tool)
 {
     const char *others =
         mu_setup_peers_running(tool, &(struct mu_ringconf){0}, false);

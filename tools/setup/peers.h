@@ -22,7 +22,7 @@ const char *mu_setup_peers_running(struct mu_tool *tool,
 
 /* For a machine whose corosync.conf is gone: fails if its Corosync still is in
  * a cluster with other nodes. Returns an exit code. */
-MU_NODISCARD int mu_setup_peers_check_alone(struct mu_tool *tool);
+MU_NODISCARD int mu_setup_peers_check_none(struct mu_tool *tool);
 
 /* Waits until musterd runs on no node: at most for --timeout, by default as
  * long as systemd waits for the daemon. False after a timeout or a signal, or

@@ -24,7 +24,7 @@ MU_NODISCARD int mu_setup_remote_join(struct mu_tool *tool, const char *address,
 /* remote_destroy.c */
 
 /* Returns whether this machine has the key of a remote node, or is bound to a cluster as one. */
-bool mu_setup_remote_is_here(struct mu_tool *tool);
+bool mu_setup_remote_is_configured(struct mu_tool *tool);
 
 /* Fails if it is so. */
 MU_NODISCARD int mu_setup_remote_check_none(struct mu_tool *tool);

@@ -16,7 +16,7 @@
 enum { RELEASE_MS = 30 * 60 * 1000, PAUSE_US = 500000 };
 
 bool
-mu_setup_remote_is_here(struct mu_tool *tool)
+mu_setup_remote_is_configured(struct mu_tool *tool)
 {
     return access(MU_REMOTE_KEY_PATH, F_OK) == 0 ||
            access(mu_text_make(&tool->arena, "%s/remote-cluster", mu_setup_state_directory(tool)),
@@ -26,7 +26,7 @@ mu_setup_remote_is_here(struct mu_tool *tool)
 int
 mu_setup_remote_check_none(struct mu_tool *tool)
 {
-    return mu_setup_remote_is_here(tool)
+    return mu_setup_remote_is_configured(tool)
                ? mu_tool_fail(tool, "this machine is set up as a remote node; if its cluster no "
                                     "longer needs it, run \"muster cluster destroy\" first")
                : MU_TOOL_OK;

@@ -231,7 +231,7 @@ int
 mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code_text)
 {
     struct join join = {.tool = tool, .address = mu_arguments_text(tool, "--address")};
-    int code = mu_setup_machine_begin(tool, &join.machine);
+    int code = mu_setup_machine_inspect(tool, &join.machine);
     const char *name;
 
     if (code) {
@@ -249,7 +249,7 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
         return mu_tool_fail(tool, "this machine is set up as a cluster node; run \"muster cluster "
                                   "destroy\" first");
     }
-    name = mu_setup_remote_is_here(tool) ? online_name(tool) : NULL;
+    name = mu_setup_remote_is_configured(tool) ? online_name(tool) : NULL;
     if (name) {
         mu_output_format("This machine is already the remote node %s.\n", name);
         return MU_TOOL_OK;

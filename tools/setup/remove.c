@@ -83,7 +83,7 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name,
 }
 
 static bool
-is_gone(const json_t *status, void *context)
+is_cleanly_offline(const json_t *status, void *context)
 {
     const json_t *node = mu_live_node(status, context);
 
@@ -200,7 +200,7 @@ ring_leave(struct mu_tool *tool, const struct removal *removal,
 
 /* Only when all members have accepted the change is the node asked to leave. */
 static int
-node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
+node_stop(struct mu_tool *tool, void *context, struct mu_errbuf *err)
 {
     struct removal *removal = context;
     const char *refusal = removal->is_online ? refusal_find(tool, &removal->admission) : NULL;
@@ -215,7 +215,7 @@ node_end(struct mu_tool *tool, void *context, struct mu_errbuf *err)
     if (mu_setup_members_dismiss(tool, removal->name, err)) {
         return -EIO;
     }
-    if (!wait_until(tool, LEAVE_MS, is_gone, removal->name)) {
+    if (!wait_until(tool, LEAVE_MS, is_cleanly_offline, removal->name)) {
         mu_errbuf_set(err,
                       "node \"%s\" has not stopped; run \"muster cluster "
                       "destroy --force\" on it, then run this command again",
@@ -290,7 +290,7 @@ node_remove(struct mu_tool *tool, struct removal *removal)
                 .change = mu_setup_members_remove(name),
                 .undo = mu_setup_members_add(removal->node, 0),
                 .absent = name,
-                .before_reload = node_end,
+                .before_reload = node_stop,
                 .context = removal},
             &err)) {
         return mu_tool_fail(tool, "%s", err.text);

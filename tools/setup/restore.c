@@ -135,7 +135,7 @@ machine_check(struct mu_tool *tool, struct restore *restore)
                             "\"muster configure load\"",
                             machine->name);
     }
-    return mu_setup_remote_check_none(tool) || mu_setup_peers_check_alone(tool)
+    return mu_setup_remote_check_none(tool) || mu_setup_peers_check_none(tool)
                ? MU_TOOL_FAILED
                : mu_setup_machine_use_key(machine, saved);
 }
@@ -350,7 +350,7 @@ int
 mu_setup_restore_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct restore restore = {.path = argv[0]};
-    int code = argc == 1 ? mu_setup_machine_begin(tool, &restore.machine)
+    int code = argc == 1 ? mu_setup_machine_inspect(tool, &restore.machine)
                          : mu_tool_usage(tool, "expected one argument: FILE");
 
     if (!code) {

@@ -124,7 +124,7 @@ mu_setup_self_fencing_read(struct mu_tool *tool, struct mu_setup_self_fencing *r
 /* Prints the figures of the smallest cluster that can be armed, unless 'reported' has those
  * of the armed nodes. */
 static void
-price_print(struct mu_tool *tool, const struct cluster *cluster, struct mu_lease_status reported)
+reset_risk_print(struct mu_tool *tool, const struct cluster *cluster, struct mu_lease_status reported)
 {
     const struct mu_ringconf *conf = &cluster->conf;
     const struct mu_lease_policy *policy = &cluster->policy;
@@ -134,9 +134,9 @@ price_print(struct mu_tool *tool, const struct cluster *cluster, struct mu_lease
     int64_t lost_ms;
 
     nodes += !has_third_voter(tool, policy, nodes);
-    lost_ms = mu_pace_lost_ms(&conf->pace, nodes);
+    lost_ms = mu_token_profile_lost_ms(&conf->pace, nodes);
     outage_ms = outage_ms > 0 ? outage_ms : mu_guard_default_outage_ms(lost_ms);
-    lost_ms = conf->has_device || conf->device_host ? mu_pace_device_lost_ms(&conf->pace, nodes)
+    lost_ms = conf->has_device || conf->device_host ? mu_token_profile_device_lost_ms(&conf->pace, nodes)
                                                     : lost_ms;
     failover_ms = reported.wait_ms > 0 ? reported.wait_ms : mu_guard_wait_ms(outage_ms);
     failover_ms = failover_ms > lost_ms ? failover_ms : lost_ms;
@@ -165,14 +165,14 @@ mu_setup_self_fencing_preview(struct mu_tool *tool, const struct mu_setup_self_f
     }
     if (choice->is_wanted && conf) {
         cluster.conf = *conf;
-        price_print(tool, &cluster, (struct mu_lease_status){0});
+        reset_risk_print(tool, &cluster, (struct mu_lease_status){0});
     }
 }
 
 /* Lists the online nodes that are to be armed and are not, and returns the longest wait and
  * the shortest outage of the others. */
 static struct mu_lease_status
-nodes_survey(struct mu_tool *tool, const struct mu_snapshot *snapshot,
+nodes_query(struct mu_tool *tool, const struct mu_snapshot *snapshot,
              struct mu_text_buffer *unarmed)
 {
     struct mu_lease_status worst = {0};
@@ -227,12 +227,12 @@ state_print(struct mu_tool *tool)
     struct cluster cluster = cluster_read(tool);
     bool can_arm = has_third_voter(tool, &cluster.policy, cluster.conf.nodes_count);
     struct mu_text_buffer unarmed;
-    struct mu_lease_status worst = nodes_survey(tool, cluster.snapshot, &unarmed);
+    struct mu_lease_status worst = nodes_query(tool, cluster.snapshot, &unarmed);
 
     while (can_arm && unarmed.length > 0 && mu_clock_now().ms < end_ms &&
            !mu_setup_machine_is_interrupted()) {
         (void)usleep(PAUSE_US);
-        worst = nodes_survey(tool, cluster_read(tool).snapshot, &unarmed);
+        worst = nodes_query(tool, cluster_read(tool).snapshot, &unarmed);
     }
     if (!can_arm) {
         mu_output_format("Self-fencing is on, but no node is armed until there are three voters: "
@@ -248,7 +248,7 @@ state_print(struct mu_tool *tool)
     } else {
         mu_output_line("Self-fencing is on, and the nodes are armed.");
     }
-    price_print(tool, &cluster, worst);
+    reset_risk_print(tool, &cluster, worst);
     if (cluster.policy.witness && worst.wait_ms == 0) {
         witness_print(&cluster);
     }
@@ -320,7 +320,7 @@ offer(struct mu_tool *tool, const struct cluster *cluster, struct mu_setup_self_
         mu_output_format("With self-fencing, a node that loses contact is reset by its watchdog, "
                          "here %s.\n",
                          choice->watchdog);
-        price_print(tool, cluster, (struct mu_lease_status){0});
+        reset_risk_print(tool, cluster, (struct mu_lease_status){0});
         (void)fflush(stdout);
         choice->is_wanted = mu_tool_ask(tool, "Turn self-fencing on");
         choice->is_declined = !choice->is_wanted && !mu_setup_machine_is_interrupted();

@@ -26,7 +26,7 @@ mu_setup_message(struct mu_tool *tool, const char *fallback)
 }
 
 static bool
-is_on(const json_t *resource, const char *node)
+runs_on_node(const json_t *resource, const char *node)
 {
     const json_t *nodes = json_object_get(resource, "nodes");
 
@@ -43,7 +43,7 @@ mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
 
     mu_text_buffer_init(&text, &tool->arena);
     mu_field_foreach(one, status, "resources") {
-        if (is_on(one, node) &&
+        if (runs_on_node(one, node) &&
             mu_field_is_true(one, "managed") != is_unmanaged) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
                                mu_field_text(one, "id"));

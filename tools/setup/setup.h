@@ -45,7 +45,7 @@ MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission
 /* Lets machines join this member for a time (0: the usual one), in the
  * background, and prints what to say on the first of them. Returns an exit
  * code. */
-MU_NODISCARD int mu_setup_admit_begin(struct mu_tool *tool, int64_t open_ms);
+MU_NODISCARD int mu_setup_admit_start(struct mu_tool *tool, int64_t open_ms);
 
 /* Lets no more machines join this member. */
 void mu_setup_admit_end(void);

@@ -57,7 +57,7 @@ unit_query(struct web *web)
 
 /* Records a step. Returns whether to take it. */
 static bool
-step(struct web *web, const char *text)
+step_record(struct web *web, const char *text)
 {
     (void)json_array_append_new(web->steps, json_string(text));
     return !web->tool->is_dry_run;
@@ -349,7 +349,7 @@ own_certificate_ensure(struct web *web)
         return path_check(web, OWN_KEY);
     }
     web->certificate = (struct mu_setup_web_certificate){0};
-    if (!step(web, "create the self-signed certificate " OWN_CERTIFICATE)) {
+    if (!step_record(web, "create the self-signed certificate " OWN_CERTIFICATE)) {
         return MU_TOOL_OK;
     }
     problem = mu_setup_web_tls_create(web->arena, names_list(web), &pem);
@@ -451,16 +451,16 @@ enable(struct web *web)
     bool is_changed = strcmp(text, web->options.file) != 0;
 
     if (!code && is_changed &&
-        step(web, mu_text_make(web->arena, "set --page %s and the certificate %s in " OPTIONS_PATH,
+        step_record(web, mu_text_make(web->arena, "set --page %s and the certificate %s in " OPTIONS_PATH,
                                web->options.page, web->options.certificate))) {
         code = options_store(web, text);
     }
     /* A restart logs all users out and interrupts health checks. */
     if (!code && (json_array_size(web->steps) > 0 || probe(web)) &&
-        step(web, web->is_active ? "restart " UNIT : "start " UNIT)) {
+        step_record(web, web->is_active ? "restart " UNIT : "start " UNIT)) {
         code = start(web);
     }
-    if (!code && !web->is_enabled && step(web, "enable " UNIT)) {
+    if (!code && !web->is_enabled && step_record(web, "enable " UNIT)) {
         web->is_enabled = mu_setup_machine_systemctl("enable", UNIT);
         code = web->is_enabled ? MU_TOOL_OK
                                : mu_tool_fail(web->tool,
@@ -487,19 +487,19 @@ disable(struct web *web)
     options->page = options->certificate = options->key = NULL;
     text = mu_setup_web_options_write(web->arena, options);
     if (strcmp(text, options->file) != 0 &&
-        step(web, "remove --page, --certificate and --key from " OPTIONS_PATH)) {
+        step_record(web, "remove --page, --certificate and --key from " OPTIONS_PATH)) {
         code = options_store(web, text);
     }
     if (code) {
         return code;
     }
     if (options->metrics) {
-        if (had_page && web->is_active && step(web, "restart " UNIT " for metrics only")) {
+        if (had_page && web->is_active && step_record(web, "restart " UNIT " for metrics only")) {
             is_done = unit_restart();
         }
     } else if ((web->is_active || web->is_enabled ||
                 mu_setup_machine_systemctl("is-active", LOGIN_UNIT)) &&
-               step(web, "stop and disable " UNIT " and " LOGIN_UNIT)) {
+               step_record(web, "stop and disable " UNIT " and " LOGIN_UNIT)) {
         is_done = mu_setup_machine_systemctl("stop", UNIT) &&
                   mu_setup_machine_systemctl("disable", UNIT) &&
                   mu_setup_machine_systemctl("stop", LOGIN_UNIT) &&

@@ -115,7 +115,7 @@ mu_arguments_refuse(const struct mu_tool *tool, const struct mu_tool_command *co
 
 /* Records 'option', which argv[*at] names, and advances '*at' to its value. */
 static void
-record(struct mu_tool *tool, const struct mu_tool_option *option, char **argv, int *at,
+option_record(struct mu_tool *tool, const struct mu_tool_option *option, char **argv, int *at,
        int end)
 {
     const char *equals = strchr(argv[*at], '=');
@@ -126,13 +126,13 @@ record(struct mu_tool *tool, const struct mu_tool_option *option, char **argv, i
     if (option->kind != MU_ARGUMENT_FLAG) {
         given->text = equals ? equals + 1 : *at + 1 < end ? argv[++*at] : NULL;
     } else if (equals && (mu_text_parse_bool(equals + 1, &is_on) || !is_on)) {
-        given->text = equals + 1; /* For convert() to refuse; 0.2 obeys "--yes=true". */
+        given->text = equals + 1; /* For values_convert() to refuse; 0.2 obeys "--yes=true". */
     }
 }
 
 /* Checks and converts the values from index 'first' on. Returns an exit code. */
 static int
-convert(struct mu_tool *tool, size_t first)
+values_convert(struct mu_tool *tool, size_t first)
 {
     for (size_t i = first; i < tool->given.count; i++) {
         struct mu_tool_given *given = &tool->given.items[i];
@@ -164,7 +164,7 @@ convert(struct mu_tool *tool, size_t first)
 }
 
 static void
-store(struct mu_tool *tool, const struct mu_tool_given *given)
+value_store(struct mu_tool *tool, const struct mu_tool_given *given)
 {
     void *member = (char *)tool + given->option->member;
 
@@ -190,8 +190,8 @@ mu_arguments_parse_common(struct mu_tool *tool, int *argc, char **argv)
             is_over ? NULL : mu_arguments_find(mu_arguments_common, argv[i]);
 
         if (option) {
-            record(tool, option, argv, &i, *argc);
-            store(tool, &tool->given.items[tool->given.count - 1]);
+            option_record(tool, option, argv, &i, *argc);
+            value_store(tool, &tool->given.items[tool->given.count - 1]);
             tool->given.items[tool->given.count - 1].is_leading = count == 0;
         } else if (!is_over && strcmp(argv[i], "--") == 0) {
             is_over = true;
@@ -203,7 +203,7 @@ mu_arguments_parse_common(struct mu_tool *tool, int *argc, char **argv)
     argv[count] = NULL;
     *argc = count;
     tool->is_json = tool->output && strcmp(tool->output, "json") == 0;
-    code = convert(tool, 0);
+    code = values_convert(tool, 0);
     tool->timeout_ms = mu_arguments_number(tool, "--timeout", tool->timeout_ms);
     return code;
 }
@@ -258,7 +258,7 @@ mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_command *command, 
             if (option->kind == MU_ARGUMENT_FLAG && strchr(argv[i], '=')) {
                 return mu_tool_usage(tool, "option \"%s\" takes no value", option->name);
             }
-            record(tool, option, argv, &i, end);
+            option_record(tool, option, argv, &i, end);
             continue;
         }
         argv[count] = argv[i];
@@ -270,7 +270,7 @@ mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_command *command, 
     }
     argv[count] = NULL;
     *argc = count;
-    return convert(tool, first);
+    return values_convert(tool, first);
 }
 
 static const struct mu_tool_given *

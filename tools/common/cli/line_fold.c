@@ -40,7 +40,7 @@ line_next(const char *line)
 
 /* Returns the next word of '*at' without its color, and advances; null at the end. */
 static const char *
-word_next(struct mu_arena *arena, const char **at)
+token_next(struct mu_arena *arena, const char **at)
 {
     const char *start = *at + strspn(*at, " \n");
     size_t length = strcspn(start, " \n");
@@ -67,7 +67,7 @@ is_name(const char *word)
 
 /* Tells whether the number before 'rest' makes no difference between entries. */
 static bool
-is_incidental(const char *rest)
+is_ignored_number(const char *rest)
 {
     static const char *const units[] = {"ms", "more"};
 
@@ -90,8 +90,8 @@ key_make(struct mu_arena *arena, const char *entry)
     const char *word;
 
     mu_text_buffer_init(&key, arena);
-    while ((word = word_next(arena, &entry))) {
-        bool ignores_digits = is_name(word) || is_incidental(entry);
+    while ((word = token_next(arena, &entry))) {
+        bool ignores_digits = is_name(word) || is_ignored_number(entry);
 
         while (*word) {
             size_t digits = ignores_digits ? strspn(word, "0123456789") : 0;
@@ -133,7 +133,7 @@ summary_write(const text_vec *entries, struct mu_text_buffer *text)
         bool differs = false;
 
         for (size_t i = 0; i < entries->count; i++) {
-            const char *word = word_next(arena, &rests[i]);
+            const char *word = token_next(arena, &rests[i]);
 
             names[i] = word && is_name(word) ? name_trim(arena, word) : "";
             differs |= strcmp(names[i], names[0]) != 0;

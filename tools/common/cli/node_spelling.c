@@ -15,7 +15,7 @@ enum { TIMEOUT_MS = 2000 };
 
 /* Returns the daemon's result, or null. */
 static json_t *
-ask(const char *name)
+daemon_request(const char *name)
 {
     json_auto_t *request = json_pack("{s:s}", "request", name);
     struct mu_errbuf err = {0};
@@ -37,7 +37,7 @@ ask(const char *name)
 static struct mu_doc *
 cib_read(struct mu_tool *tool)
 {
-    json_auto_t *result = tool->file ? NULL : ask("cib");
+    json_auto_t *result = tool->file ? NULL : daemon_request("cib");
     const char *xml = mu_field_text(result, "xml");
     size_t size = xml ? strlen(xml) : 0;
     struct stat file;
@@ -98,7 +98,7 @@ struct lookup {
 /* Returns the cluster's spelling of 'name', or null to leave it. 'may_be_id'
  * tells whether a resource may stand there instead. */
 static char *
-correct(struct mu_tool *tool, struct lookup *lookup, const char *name,
+name_correct(struct mu_tool *tool, struct lookup *lookup, const char *name,
         bool may_be_id)
 {
     const char *spelling;
@@ -106,7 +106,7 @@ correct(struct mu_tool *tool, struct lookup *lookup, const char *name,
     if (!lookup->is_fetched) {
         lookup->is_fetched = true;
         lookup->cib = tool->file ? cib_read(tool) : NULL;
-        lookup->nodes = tool->file ? nodes_of(lookup->cib) : ask("nodes");
+        lookup->nodes = tool->file ? nodes_of(lookup->cib) : daemon_request("nodes");
     }
     spelling = spelling_find(lookup->nodes, name);
     if (spelling && may_be_id && !lookup->cib) {
@@ -133,7 +133,7 @@ mu_node_spelling_correct(struct mu_tool *tool,
     for (size_t i = 0; i < tool->given.count; i++) {
         struct mu_tool_given *given = &tool->given.items[i];
         const char *spelling = given->option->kind == MU_ARGUMENT_NODE
-                                   ? correct(tool, &lookup, given->text, false)
+                                   ? name_correct(tool, &lookup, given->text, false)
                                    : NULL;
 
         given->text = spelling ? spelling : given->text;
@@ -141,7 +141,7 @@ mu_node_spelling_correct(struct mu_tool *tool,
     for (int i = 0;
          has_nodes && i < argc - tool->rest_count && (i == 0 || !is_first_only); i++) {
         char *spelling =
-            correct(tool, &lookup, argv[i], strstr(synopsis, "RESOURCE") != NULL);
+            name_correct(tool, &lookup, argv[i], strstr(synopsis, "RESOURCE") != NULL);
 
         argv[i] = spelling ? spelling : argv[i];
     }

@@ -10,7 +10,7 @@
 static struct mu_text_buffer *diverted;
 
 static void
-write_in(FILE *file, const char *text, enum mu_text_form form)
+write_sanitized(FILE *file, const char *text, enum mu_text_form form)
 {
     /* As enum mu_table_color. */
     static const char *const colors[] = {"\033[0m",    "\033[32m", "\033[33m",
@@ -18,7 +18,7 @@ write_in(FILE *file, const char *text, enum mu_text_form form)
 
     for (;;) {
         size_t length = mu_text_shown(text, form);
-        char told[16];
+        char escaped[16];
 
         (void)fwrite(text, 1, length, file);
         text += length;
@@ -30,8 +30,8 @@ write_in(FILE *file, const char *text, enum mu_text_form form)
             text += 2;
             continue;
         }
-        text += mu_text_escape(text, form, told, sizeof(told));
-        (void)fputs(told, file);
+        text += mu_text_escape(text, form, escaped, sizeof(escaped));
+        (void)fputs(escaped, file);
     }
 }
 
@@ -77,12 +77,12 @@ void
 mu_output_xml(const char *text)
 {
     if (text) {
-        write_in(stdout, text, MU_TEXT_XML);
+        write_sanitized(stdout, text, MU_TEXT_XML);
     }
 }
 
 void
 mu_output_write(FILE *file, const char *text)
 {
-    write_in(file, text, MU_TEXT_LINES);
+    write_sanitized(file, text, MU_TEXT_LINES);
 }

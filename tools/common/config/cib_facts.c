@@ -64,7 +64,7 @@ mu_cib_facts_remove(struct mu_cib_edit *edit)
         return;
     }
     mu_xml_foreach(fact, mu_doc_root(edit->facts)) {
-        const struct mu_doc_element *pair = mu_cib_request_victim(set, fact);
+        const struct mu_doc_element *pair = mu_cib_request_find_to_delete(set, fact);
 
         if (pair) {
             mu_doc_remove(mu_doc_edit(edit->doc, pair));

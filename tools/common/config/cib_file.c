@@ -79,7 +79,7 @@ mu_cib_file_access(struct mu_tool *tool, const struct mu_doc *cib)
 {
     struct mu_acl_user user = {getenv("CIB_user"), ""};
 
-    if (!user.name || !*user.name || !mu_acl_is_asked(cib, &user)) {
+    if (!user.name || !*user.name || !mu_acl_is_enforced(cib, &user)) {
         return NULL;
     }
     user = mu_cib_file_user(tool, user.name);
@@ -220,18 +220,18 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to,
         }
     }
     mu_xml_foreach(one, seen) {
-        const struct mu_doc_element *own = mu_doc_match_twin(to, one);
+        const struct mu_doc_element *own = mu_doc_match_counterpart(to, one);
 
-        if (own && !mu_doc_match_twin(edited, one)) {
+        if (own && !mu_doc_match_counterpart(edited, one)) {
             mu_doc_remove(mu_doc_edit(doc, own));
         }
     }
     mu_xml_foreach(one, edited) {
         struct mu_doc_element *own =
-            mu_doc_edit(doc, mu_doc_match_twin(to, one));
+            mu_doc_edit(doc, mu_doc_match_counterpart(to, one));
 
         edits_repeat(doc, own ? own : mu_doc_add(to, mu_doc_name(one)),
-                     seen ? mu_doc_match_twin(seen, one) : NULL, one);
+                     seen ? mu_doc_match_counterpart(seen, one) : NULL, one);
     }
 }
 

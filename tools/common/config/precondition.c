@@ -14,7 +14,7 @@
 
 /* 'revision' is "0.12" or, as status shows it, has a third number that counts status updates. */
 static bool
-is_at(const char *revision, const char *base)
+is_at_revision(const char *revision, const char *base)
 {
     size_t size = strlen(base);
 
@@ -29,7 +29,7 @@ check_file(const struct mu_cib_edit *edit, const char *expected)
     const char *current = mu_text_make(&edit->tool->arena, "%s.%s",
                                        admin_epoch ? admin_epoch : "0", epoch ? epoch : "0");
 
-    if (is_at(expected, current)) {
+    if (is_at_revision(expected, current)) {
         return MU_TOOL_OK;
     }
     (void)mu_tool_fail(edit->tool,
@@ -50,7 +50,7 @@ mu_precondition_check(const struct mu_cib_edit *edit)
     if (edit->tool->file) {
         return check_file(edit, expected);
     }
-    if (!edit->base || is_at(expected, edit->base)) {
+    if (!edit->base || is_at_revision(expected, edit->base)) {
         return MU_TOOL_OK;
     }
     return mu_precondition_report(edit->tool, expected);
@@ -124,7 +124,7 @@ mu_precondition_report(struct mu_tool *tool, const char *since)
     mu_field_foreach(one, answer, "revisions") {
         const char *name = mu_field_text(one, "revision");
 
-        if (name && is_at(since, name)) {
+        if (name && is_at_revision(since, name)) {
             break;
         }
         mu_output_write(stderr, mu_text_make(&tool->arena, "  %s  %s, %s: %s\n", name,

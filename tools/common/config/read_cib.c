@@ -14,7 +14,7 @@ mu_read_cib(struct mu_arena *arena, struct mu_span xml, int64_t now_ms,
                                    err);
 
     if (r == 0) {
-        mu_zone_here((*ret_snapshot)->now_ms, (*ret_snapshot)->config->zone);
+        mu_zone_read_local((*ret_snapshot)->now_ms, (*ret_snapshot)->config->zone);
     }
     return r;
 }

@@ -70,7 +70,7 @@ warn_more(struct mu_tool *tool, size_t count)
 }
 
 void
-mu_validate_warn_read(struct mu_tool *tool, const char *thing,
+mu_validate_warn_read(struct mu_tool *tool, const char *source_name,
                       const struct mu_config *config)
 {
     const char **lines =
@@ -80,29 +80,29 @@ mu_validate_warn_read(struct mu_tool *tool, const char *thing,
         lines[i] = mu_text_make(&tool->arena, "line %u: %s", config->warnings[i].line,
                                 config->warnings[i].message);
     }
-    mu_tool_warn_all(tool, thing, lines, config->warnings_count);
+    mu_tool_warn_all(tool, source_name, lines, config->warnings_count);
 }
 
 void
-mu_validate_warn(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
+mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_doc *doc,
                  const struct mu_config *config)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_validate_options options = {.may_lack_agents = true};
     struct mu_report report;
-    struct mu_index said;
+    struct mu_index reported;
     size_t count = 0;
 
-    mu_index_init(&said, &tool->arena);
-    mu_validate_warn_read(tool, thing, config);
+    mu_index_init(&reported, &tool->arena);
+    mu_validate_warn_read(tool, source_name, config);
     for (uint32_t i = 0; i < config->warnings_count; i++) {
-        (void)mu_index_add(&said, config->warnings[i].message, 0);
+        (void)mu_index_add(&reported, config->warnings[i].message, 0);
     }
     (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is told. */
     for (size_t i = 0; i < report.count; i++) {
-        if (mu_index_add(&said, report.items[i].message, 0) &&
+        if (mu_index_add(&reported, report.items[i].message, 0) &&
             ++count <= WARNINGS_COUNT_MAX) {
-            mu_tool_warn(tool, "%s: %s", thing, report.items[i].message);
+            mu_tool_warn(tool, "%s: %s", source_name, report.items[i].message);
         }
     }
     warn_more(tool, count);

@@ -30,13 +30,13 @@ MU_NODISCARD int mu_validate(struct mu_agent_rules *rules,
                              const struct mu_validate_options *options,
                              struct mu_report *report);
 
-/* Prints the warnings from reading 'config' out of the file 'thing'. */
-void mu_validate_warn_read(struct mu_tool *tool, const char *thing,
+/* Prints the warnings from reading 'config' out of the file 'source_name'. */
+void mu_validate_warn_read(struct mu_tool *tool, const char *source_name,
                            const struct mu_config *config);
 
-/* Says all that there is to say about the text 'thing', which 'doc' holds:
+/* Says all that there is to say about the text 'source_name', which 'doc' holds:
  * first what was noticed when 'config' was made of it. */
-void mu_validate_warn(struct mu_tool *tool, const char *thing,
+void mu_validate_warn(struct mu_tool *tool, const char *source_name,
                       const struct mu_doc *doc, const struct mu_config *config);
 
 /* Says what there is to say about the object 'name' (null: all) in 'after' and

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/acl.h"
-#include "model/acl_tell.h"
+#include "model/acl_summary.h"
 #include "sys/nss.h"
 #include "tools/common/config/xml.h"
 
@@ -49,7 +49,7 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
 
     mu_index_init(&seen, arena);
     mu_xml_walk(one, mu_doc_root(cib)) {
-        if (mu_acl_tell_user(one, &user) && *user.name) {
+        if (mu_acl_summary_make_user(one, &user) && *user.name) {
             *mu_vec_add(arena, &names) = user.name;
         }
     }
@@ -73,7 +73,7 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
 }
 
 static bool
-sees_nothing(const struct mu_doc *cib, const struct mu_acl *acl)
+has_no_read_access(const struct mu_doc *cib, const struct mu_acl *acl)
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
     const struct mu_doc_element *one = root;
@@ -93,8 +93,8 @@ check_lockouts(const struct mu_doc *cib, struct mu_report *report)
     for (size_t i = 0; i < accounts.count; i++) {
         const struct mu_acl_user user = accounts.items[i].user;
 
-        if (accounts.items[i].may_read && mu_acl_is_asked(cib, &user) &&
-            sees_nothing(cib, mu_acl_make(arena, cib, cib, &user))) {
+        if (accounts.items[i].may_read && mu_acl_is_enforced(cib, &user) &&
+            has_no_read_access(cib, mu_acl_make(arena, cib, cib, &user))) {
             mu_report_warning(report, NULL, NULL,
                               "user \"%s\" has no access with "
                               "enable-acl=true%s; assign a role "
@@ -117,7 +117,7 @@ check_holders(const struct mu_doc *cib, struct mu_report *report)
         struct mu_nss_user account;
         gid_t gid;
 
-        if (mu_acl_tell_user(one, &user) &&
+        if (mu_acl_summary_make_user(one, &user) &&
             (*user.name ? !mu_nss_find_user(user.name, &account)
                         : !mu_nss_find_group(user.groups, &gid))) {
             mu_report_warning(report, NULL, mu_doc_get(one, "id"),
@@ -137,8 +137,8 @@ check_all(const struct mu_doc *stored, const struct mu_doc *cib, struct mu_repor
     struct mu_nss_user caller;
 
     if (mu_nss_find_uid(geteuid(), &caller) &&
-        !mu_acl_is_asked(stored, &(struct mu_acl_user){caller.name, ""}) &&
-        mu_acl_is_asked(cib, &(struct mu_acl_user){"", ""})) {
+        !mu_acl_is_enforced(stored, &(struct mu_acl_user){caller.name, ""}) &&
+        mu_acl_is_enforced(cib, &(struct mu_acl_user){"", ""})) {
         check_lockouts(cib, report);
     }
     check_holders(cib, report);

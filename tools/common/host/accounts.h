@@ -9,7 +9,7 @@
 
 #include "crm/report.h"
 #include "doc/doc.h"
-#include "model/acl_tell.h"
+#include "model/acl_summary.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns the existing users that 'cib' names or that are in the daemon's groups. */

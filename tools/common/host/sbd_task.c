@@ -17,7 +17,7 @@
 enum { TIMEOUT_MS = 30000, WATCH_MS = 1000 };
 
 static int
-watch(struct mu_sbd_disk *disk, struct mu_sbd_task_result *result)
+heartbeats_watch(struct mu_sbd_disk *disk, struct mu_sbd_task_result *result)
 {
     int r;
 
@@ -53,7 +53,7 @@ mailbox_access(struct mu_sbd_disk *disk, const struct mu_sbd_task *task,
 }
 
 static int
-perform(struct mu_sbd_disk *disk, const struct mu_sbd_task *task, struct mu_sbd_task_result *result)
+task_perform(struct mu_sbd_disk *disk, const struct mu_sbd_task *task, struct mu_sbd_task_result *result)
 {
     static const enum mu_sbd_disk_access accesses[] = {
         [MU_SBD_TASK_READ] = MU_SBD_DISK_READ,
@@ -84,7 +84,7 @@ perform(struct mu_sbd_disk *disk, const struct mu_sbd_task *task, struct mu_sbd_
     result->slots_count = disk->slots_count;
     memcpy(result->slots, disk->slots, disk->slots_count * sizeof(disk->slots[0]));
     if (task->kind == MU_SBD_TASK_WATCH && disk->slots_count > 0) {
-        return watch(disk, result);
+        return heartbeats_watch(disk, result);
     }
     return task->node ? mailbox_access(disk, task, result) : 0;
 }
@@ -94,7 +94,7 @@ child_run(const struct mu_sbd_task *task, struct mu_sbd_task_result *shared)
 {
     struct mu_sbd_disk *disk = mu_sbd_disk_new();
 
-    if (perform(disk, task, shared) >= 0) {
+    if (task_perform(disk, task, shared) >= 0) {
         shared->fault.text[0] = '\0';
     }
     mu_sbd_disk_free(disk);

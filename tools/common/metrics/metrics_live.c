@@ -329,7 +329,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
          "Duration of the scheduler run that this node used to report the "
          "status"},
     };
-    const json_t *outlook = json_object_get(counts, "outlook");
+    const json_t *resilience = json_object_get(counts, "outlook");
 
     for (size_t j = 0; j < sizeof(families) / sizeof(families[0]); j++) {
         mu_metric_head(text, families[j].name, "histogram", families[j].help);
@@ -344,15 +344,15 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
         add_zeros(families[j].name, families[j].kind, counts, text);
     }
     mu_metrics_job_add_counts(counts, text);
-    if (outlook) {
+    if (resilience) {
         mu_metric_gauge(text, "muster_nodes_needed",
                         "Nodes whose failure would cause a "
                         "resource outage",
-                        mu_field_number(outlook, "lost_nodes"));
+                        mu_field_number(resilience, "lost_nodes"));
         mu_metric_gauge(text, "muster_node_pairs_needed",
                         "Pairs of nodes whose joint failure would cause a resource "
                         "outage",
-                        mu_field_number(outlook, "lost_pairs"));
+                        mu_field_number(resilience, "lost_pairs"));
     }
 }
 

@@ -55,7 +55,7 @@ is_of(const struct mu_forecast *foresee,
     uint32_t resource = mu_config_find_resource(config, id);
 
     return resource != MU_CONFIG_NONE &&
-           mu_intent_is_below(config, placement->primitive, resource);
+           mu_intent_is_descendant(config, placement->primitive, resource);
 }
 
 const char *
@@ -172,7 +172,7 @@ there_text(const struct mu_forecast *foresee, uint32_t resource, uint32_t place)
         uint32_t config = plan->instances[i].config;
 
         if (config == MU_CONFIG_NONE ||
-            !mu_intent_is_below(foresee->snapshot->config, config, resource)) {
+            !mu_intent_is_descendant(foresee->snapshot->config, config, resource)) {
             continue;
         }
         if (foresee->is_promoted && plan->instances[i].node == place) {
@@ -261,7 +261,7 @@ mu_forecast_return(struct mu_tool *tool, const struct mu_doc *cib,
 
         if (!*ret_why && one->cause && one->op.resource &&
             (one->task == MU_TASK_STOP || one->task == MU_TASK_MIGRATE_TO) &&
-            mu_intent_is_below(
+            mu_intent_is_descendant(
                 snapshot->config, one->primitive,
                 mu_config_find_resource(snapshot->config, id))) {
             *ret_why = one->cause;

@@ -6,7 +6,7 @@
 enum { NAMES_MAX = 4 };
 
 static const char *
-fate_of(const json_t *job)
+job_outcome(const json_t *job)
 {
     if (mu_field_is_true(job, "once")) {
         return "lost";
@@ -29,7 +29,7 @@ mu_job_loss_of(const json_t *jobs, const char *node)
                 (void)json_array_append_new(
                     losses, json_pack("{s:O, s:O, s:s}", "id", json_object_get(job, "id"),
                                       "name", json_object_get(job, "name"), "fate",
-                                      fate_of(job)));
+                                      job_outcome(job)));
                 break;
             }
         }

@@ -16,10 +16,10 @@
 #include "tools/common/preview/request_preview.h"
 #include "whatif/inject.h"
 
-enum { LOOK_MS = 2000, REASONS_COUNT_MAX = 3 };
+enum { FETCH_MS = 2000, REASONS_COUNT_MAX = 3 };
 
 static struct mu_forecast
-look(struct mu_tool *tool, const struct mu_snapshot *snapshot)
+forecast_make(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 {
     return (struct mu_forecast){
         .arena = &tool->arena,
@@ -31,7 +31,7 @@ look(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 /* Tells whether somebody wants that the instance, or what it is in, is stopped
  * or not promoted. */
 static bool
-is_meant(const struct mu_plan *plan, uint32_t instance)
+is_intended(const struct mu_plan *plan, uint32_t instance)
 {
     for (; instance != MU_PLAN_NONE;
          instance = plan->instances[instance].parent) {
@@ -73,7 +73,7 @@ reasons_text(const struct mu_forecast *then, const char *clone, const char *node
 }
 
 static int
-tell(struct mu_tool *tool, const struct mu_forecast *then, const char *clone,
+warn_or_confirm(struct mu_tool *tool, const struct mu_forecast *then, const char *clone,
      const char *node)
 {
     const char *text = mu_text_make(
@@ -110,7 +110,7 @@ has_promoted(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 
 /* Compares what would be with what would be without the change. */
 static int
-judge(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
+change_evaluate(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
       const struct mu_snapshot *then_snapshot)
 {
     const struct mu_config *config = then_snapshot->config;
@@ -121,7 +121,7 @@ judge(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
     if (!has_promoted(tool, now_snapshot)) {
         return MU_TOOL_OK;
     }
-    then = look(tool, then_snapshot);
+    then = forecast_make(tool, then_snapshot);
     for (uint32_t i = 0; i < then.plan->before_count && !code; i++) {
         const struct mu_plan_placement *one = &then.plan->before[i];
         const char *clone;
@@ -137,19 +137,19 @@ judge(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
         if (mu_forecast_place(&then, clone, true) ||
             !mu_text_equal_or_null(mu_forecast_place(&then, clone, false),
                                    node) ||
-            is_meant(then.plan, one->index)) {
+            is_intended(then.plan, one->index)) {
             continue;
         }
-        now = now.plan ? now : look(tool, now_snapshot);
+        now = now.plan ? now : forecast_make(tool, now_snapshot);
         if (mu_forecast_place(&now, clone, true)) {
-            code = tell(tool, &then, clone, node);
+            code = warn_or_confirm(tool, &then, clone, node);
         }
     }
     return code;
 }
 
 static bool
-is_told(const struct mu_tool *tool)
+should_warn(const struct mu_tool *tool)
 {
     return !tool->is_peer && !tool->is_forced && !tool->is_yes && !tool->file;
 }
@@ -171,21 +171,21 @@ mu_no_primary_before_config(struct mu_tool *tool, const struct mu_doc *doc)
     struct mu_state *state;
     uint32_t coordinator;
 
-    if (!is_told(tool) || tool->draft || !has_promotable(doc)) {
+    if (!should_warn(tool) || tool->draft || !has_promotable(doc)) {
         return MU_TOOL_OK;
     }
-    now = mu_snapshot_try(tool, LOOK_MS, &state, &coordinator);
+    now = mu_snapshot_try(tool, FETCH_MS, &state, &coordinator);
     if (!now ||
         mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL)) {
         return MU_TOOL_OK;
     }
     then = mu_arena_copy(&tool->arena, now, sizeof(*now));
     then->config = config;
-    return judge(tool, now, then);
+    return change_evaluate(tool, now, then);
 }
 
 int
-mu_no_primary_before_wish(struct mu_tool *tool, const json_t *request)
+mu_no_primary_before_request(struct mu_tool *tool, const json_t *request)
 {
     const struct mu_snapshot *now;
     const struct mu_snapshot *then;
@@ -193,16 +193,16 @@ mu_no_primary_before_wish(struct mu_tool *tool, const json_t *request)
     struct mu_state *state;
     uint32_t coordinator;
 
-    if (!is_told(tool)) {
+    if (!should_warn(tool)) {
         return MU_TOOL_OK;
     }
-    now = mu_snapshot_try(tool, LOOK_MS, &state, &coordinator);
+    now = mu_snapshot_try(tool, FETCH_MS, &state, &coordinator);
     if (!now || mu_request_preview_try(tool, request, state, &refusal)) {
         return MU_TOOL_OK;
     }
     then = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(),
                                   &tool->arena);
-    return judge(tool, now, then);
+    return change_evaluate(tool, now, then);
 }
 
 int
@@ -215,8 +215,8 @@ mu_no_primary_before_leaving(struct mu_tool *tool)
     uint32_t coordinator;
     int code = MU_TOOL_OK;
 
-    if (is_told(tool)) {
-        now = mu_snapshot_try(tool, LOOK_MS, &state, &coordinator);
+    if (should_warn(tool)) {
+        now = mu_snapshot_try(tool, FETCH_MS, &state, &coordinator);
     }
     if (!now || mu_client_get(tool, "nodes", &nodes)) {
         return MU_TOOL_OK;
@@ -226,7 +226,7 @@ mu_no_primary_before_leaving(struct mu_tool *tool)
         if (mu_text_equal_or_null(now->status->nodes[i].name, local)) {
             /* Its services go where they would with standby. */
             code =
-                judge(tool, now, mu_inject_node_standby(&tool->arena, now, i));
+                change_evaluate(tool, now, mu_inject_node_standby(&tool->arena, now, i));
         }
     }
     return code;

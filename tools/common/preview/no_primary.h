@@ -25,7 +25,7 @@ MU_NODISCARD int mu_no_primary_before_config(struct mu_tool *tool,
                                              const struct mu_doc *doc);
 
 /* The same before 'request', which is not about the configuration, is sent. */
-MU_NODISCARD int mu_no_primary_before_wish(struct mu_tool *tool,
+MU_NODISCARD int mu_no_primary_before_request(struct mu_tool *tool,
                                            const json_t *request);
 
 /* The same before the daemon of this node ends. */

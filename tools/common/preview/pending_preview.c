@@ -121,7 +121,7 @@ mark_services(json_t *services, const json_t *due, const json_t *waits, json_t *
 }
 
 static bool
-has_word(const char *text, const char *word)
+has_token(const char *text, const char *word)
 {
     static const char separators[] = " \t\n\"=:";
     size_t length = strlen(word);
@@ -136,14 +136,14 @@ has_word(const char *text, const char *word)
 
 /* Tells whether the change names the resource or a parent, or puts its node in standby. */
 static bool
-is_concerned(const struct mu_pending_preview *change, const struct mu_plan *old,
+is_affected(const struct mu_pending_preview *change, const struct mu_plan *old,
              const struct mu_plan_placement *one)
 {
     const struct mu_config_resource *resources = change->after->config->resources;
     const struct mu_plan_node *was = find_old_node(change, old, one->node);
 
     for (uint32_t at = one->primitive; at != MU_CONFIG_NONE; at = resources[at].parent) {
-        if (has_word(change->difference, resources[at].id)) {
+        if (has_token(change->difference, resources[at].id)) {
             return true;
         }
     }
@@ -189,7 +189,7 @@ unmanaged_text(struct mu_arena *arena, const struct mu_pending_preview *change,
         const struct mu_plan_placement *one = &change->plan->before[i];
 
         if (!one->is_managed && mu_index_find(&unmanaged, one->resource) != MU_INDEX_NONE &&
-            is_concerned(change, old, one) && mu_index_add(&named, one->resource, i)) {
+            is_affected(change, old, one) && mu_index_add(&named, one->resource, i)) {
             (void)json_array_append_new(names, json_string(one->resource));
         }
     }

@@ -427,7 +427,7 @@ node_note(const struct page *page, const json_t *node)
                                                            : "fencing failed");
         mu_text_buffer_add(&note, "%s%s", when ? " " : "", when ? when : "");
         mu_text_buffer_add(&note, "%s%s", when && !page->view->is_utc ? " ago" : "",
-                           mu_self_fencing_text_means(one, note.arena));
+                           mu_self_fencing_text_method(one, note.arena));
         if (mu_field_text(one, "cause")) {
             mu_text_buffer_add(&note, " (%s%s)", is_back ? "cause at that time: " : "",
                                mu_field_text(one, "cause"));

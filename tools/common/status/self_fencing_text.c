@@ -107,7 +107,7 @@ mu_self_fencing_text_power(const json_t *fencing)
 }
 
 const char *
-mu_self_fencing_text_means(const json_t *fencing, struct mu_arena *arena)
+mu_self_fencing_text_method(const json_t *fencing, struct mu_arena *arena)
 {
     const char *device = mu_field_text(fencing, "device");
 

@@ -17,7 +17,7 @@ const char *mu_self_fencing_text_summarize(const json_t *status, struct mu_arena
 /* Returns "by lease", "with device ID" or the confirmation of a user for an entry of the
  * fencing history, with a separator in front. Empty without a device, and for a lease step that
  * has failed. */
-const char *mu_self_fencing_text_means(const json_t *fencing, struct mu_arena *arena);
+const char *mu_self_fencing_text_method(const json_t *fencing, struct mu_arena *arena);
 
 /* Returns, with a separator in front, what is unknown about an "off" that only a lease has proved.
  * Empty for other entries of the fencing history. */

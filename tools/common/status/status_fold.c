@@ -115,7 +115,7 @@ list_field(const struct fold *fold, const json_t *array, const index_vec *member
 
 /* Returns a copy of 'model' that has the newest "since" of 'members'. */
 static json_t *
-begin_summary(const json_t *model, const json_t *array, const index_vec *members)
+new_summary(const json_t *model, const json_t *array, const index_vec *members)
 {
     json_t *summary = json_deep_copy(model);
 
@@ -179,7 +179,7 @@ summarize_nodes(const struct fold *fold, const index_vec *members)
     const json_t *first = json_array_get(fold->nodes, members->items[0]);
     bool is_overloaded = mu_load_text_overload(first, fold->arena) != NULL;
     bool is_well = mu_field_is(first, "state", "online") && !is_overloaded;
-    json_t *summary = begin_summary(first, fold->nodes, members);
+    json_t *summary = new_summary(first, fold->nodes, members);
     size_t resources = 0;
 
     for (size_t i = 0; i < members->count; i++) {
@@ -317,7 +317,7 @@ add_nodes(const struct fold *fold, const json_t *resource, name_vec *names)
 
 /* Returns "n2 (promoted) w[1-90]" for a list of resources; "-" if none is active. */
 static const char *
-list_places(const struct fold *fold, const index_vec *resources)
+list_locations(const struct fold *fold, const index_vec *resources)
 {
     name_vec promoted = {0};
     name_vec others = {0};
@@ -360,7 +360,7 @@ summarize_resources(const struct fold *fold, const index_vec *members)
     }
     mu_assert(leaves.items);
     model = json_array_get(fold->resources, leaves.items[0]);
-    summary = begin_summary(model, fold->resources, members);
+    summary = new_summary(model, fold->resources, members);
     name_summary(summary, "id",
                  list_field(fold, fold->resources, members, "id",
                             mu_status_fold_is_healthy(model) ? HEALTHY_LENGTH : FAULTY_LENGTH),
@@ -369,7 +369,7 @@ summarize_resources(const struct fold *fold, const index_vec *members)
     set_text(summary, "role", mu_field_text(first, "role"));
     set_text(summary, "noun", noun);
     set_text(summary, "example", mu_field_text_or(first, "id", ""));
-    set_text(summary, "places", list_places(fold, members));
+    set_text(summary, "places", list_locations(fold, members));
     set_number(summary, "weight", is_replica ? members->count : leaves.count);
     return summary;
 }
@@ -396,7 +396,7 @@ fold_siblings(const struct fold *fold, const index_vec *siblings, json_t *folded
 
         if (members->count <= (mu_field_text(one, "remote_node") ? 1 : RESOURCES_LISTED_MAX)) {
             one = json_copy(one);
-            set_text(one, "places", list_places(fold, has_copies ? children : &self));
+            set_text(one, "places", list_locations(fold, has_copies ? children : &self));
             (void)json_array_append_new(folded, one);
             fold_siblings(fold, children, folded);
         } else if (members->items[0] == index) {

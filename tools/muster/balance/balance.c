@@ -202,7 +202,7 @@ obstacles_write(struct mu_tool *tool, const struct mu_balance *balance, struct m
 }
 
 static const char *
-calm_text(const struct mu_balance *balance)
+no_move_text(const struct mu_balance *balance)
 {
     const char *text = "No node is overloaded.";
 
@@ -241,7 +241,7 @@ text_print(struct mu_tool *tool, const struct mu_balance *balance, const struct 
     }
     obstacles_write(tool, balance, &text);
     if (balance->moves_count == 0 && balance->obstacles_count == 0) {
-        mu_text_buffer_add(&text, "\n%s\n", calm_text(balance));
+        mu_text_buffer_add(&text, "\n%s\n", no_move_text(balance));
     }
     if (delay) {
         mu_text_buffer_add(&text, "\nNo automatic move now\n");

@@ -58,7 +58,7 @@ move_add(struct mu_cib_edit *edit, void *context)
 }
 
 static bool
-is_over(const json_t *status, void *context)
+is_move_finished(const json_t *status, void *context)
 {
     const struct change *change = context;
 
@@ -73,7 +73,7 @@ move_await(struct mu_tool *tool, struct change *change)
     json_t *status = NULL;
     bool is_done = false;
     int code = mu_live_wait(tool, tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)WAIT_MS,
-                            is_over, change, &status, &is_done);
+                            is_move_finished, change, &status, &is_done);
 
     if (!code && !is_done) {
         code = mu_tool_fail(tool, "timed out waiting for resource \"%s\" to move; the move "

@@ -19,7 +19,7 @@
 #include "tools/common/preview/audit_run.h"
 #include "tools/common/preview/job_loss.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "whatif/finding_lease.h"
 
 enum { NAMES_MAX = 4, INDENT = 4, REMOTES_LISTED_MAX = 8 };
@@ -376,7 +376,7 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     report.snapshot = snapshot;
-    report.jobs = mu_job_look_running(tool);
+    report.jobs = mu_job_query_list_active(tool);
     jobs_add(&report);
     report.warnings.arena = &tool->arena;
     if (run.audit->leases) {

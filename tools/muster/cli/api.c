@@ -17,7 +17,7 @@ enum { ANSWER_MS = 30000 }; /* Unless --timeout says otherwise. */
 /* Adds "member=value" to 'request', with the type that the daemon wants: what it does
  * not know goes as text, and it says so. */
 static int
-member_add(struct mu_tool *tool, json_t *request, const json_t *kind,
+field_add(struct mu_tool *tool, json_t *request, const json_t *kind,
            const char *word)
 {
     const char *equals = strchr(word, '=');
@@ -81,7 +81,7 @@ follow(struct mu_tool *tool, struct mu_connection *ipc)
 }
 
 static int
-ask(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **argv)
+request_send(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **argv)
 {
     struct mu_client_answer hello = {0};
     struct mu_client_answer answer = {0};
@@ -93,7 +93,7 @@ ask(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **argv)
 
     kind = mu_field_find(json_object_get(hello.result, "requests"), "name", argv[0]);
     for (int i = 1; !code && i < argc; i++) {
-        code = member_add(tool, request, kind, argv[i]);
+        code = field_add(tool, request, kind, argv[i]);
     }
     if (!code && tool->is_dry_run && mu_field_is_true(kind, "changes")) {
         code = mu_tool_fail(tool,
@@ -127,7 +127,7 @@ mu_muster_api_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_client_open(tool, &ipc);
     if (!code) {
-        code = ask(tool, ipc, argc, argv);
+        code = request_send(tool, ipc, argc, argv);
         mu_connection_close(ipc);
     }
     return code;

@@ -36,7 +36,7 @@ fail_unknown(const struct mu_tool *tool, const struct mu_errbuf *err)
 }
 
 static int
-ask_files(struct mu_tool *tool, const char *name, json_t **ret_result)
+query_files(struct mu_tool *tool, const char *name, json_t **ret_result)
 {
     struct mu_errbuf err = {0};
 
@@ -45,7 +45,7 @@ ask_files(struct mu_tool *tool, const char *name, json_t **ret_result)
 }
 
 static int
-ask_daemon(struct mu_tool *tool, const char *name, json_t **ret_result)
+query_daemon(struct mu_tool *tool, const char *name, json_t **ret_result)
 {
     struct at *at = (struct at *)tool->past;
     int code;
@@ -82,7 +82,7 @@ open_files(struct mu_tool *tool, struct at *at)
     }
     at->past = (struct mu_past){.arena = &tool->arena, .is_redacted = segment.header.is_redacted};
     mu_past_open(&at->past, at->player, wall_ms);
-    at->base.ask = ask_files;
+    at->base.ask = query_files;
     at->base.state = at->past.sight.phase == MU_CORE_ACTIVE ? &at->player->state : NULL;
     at->base.coordinator = at->past.sight.coordinator;
     return MU_TOOL_OK;
@@ -149,7 +149,7 @@ mu_at_open(struct mu_tool *tool, const struct mu_tool_command *command)
         return code;
     }
     at = mu_arena_new(&tool->arena, struct at, 1);
-    at->base = (struct mu_tool_past){.wall_ms = wall_ms, .ask = ask_daemon};
+    at->base = (struct mu_tool_past){.wall_ms = wall_ms, .ask = query_daemon};
     at->player = mu_player_new(&tool->arena);
     mu_time_format(wall_ms, at->time);
     tool->past = &at->base;

@@ -17,7 +17,7 @@ enum {
 
 /* Returns the declaration that has the short name and the placeholder. */
 static const struct mu_tool_option *
-declaration(const struct mu_tool_option *option)
+declaration_find(const struct mu_tool_option *option)
 {
     return option->kind == MU_ARGUMENT_COMMON
                ? mu_arguments_find(mu_arguments_common, option->name)
@@ -25,7 +25,7 @@ declaration(const struct mu_tool_option *option)
 }
 
 static bool
-is_own(const struct mu_tool_option *option)
+is_command_option(const struct mu_tool_option *option)
 {
     return option->kind != MU_ARGUMENT_COMMON && option->kind != MU_ARGUMENT_FORMAT;
 }
@@ -40,7 +40,7 @@ usage_text(struct mu_tool *tool, const struct mu_tool_command *command)
     mu_text_buffer_init(&text, &tool->arena);
     mu_text_buffer_add(&text, "%s", command->synopsis);
     for (const struct mu_tool_option *one = command->options; one && one->name; one++) {
-        if (is_own(one)) {
+        if (is_command_option(one)) {
             mu_text_buffer_add(&text, "%s[%s%s%s]", text.length > 0 ? " " : "", one->name,
                                one->value ? " " : "", one->value ? one->value : "");
             count++;
@@ -60,7 +60,7 @@ options_text(struct mu_tool *tool, const struct mu_tool_option *options)
 
     mu_text_buffer_init(&text, &tool->arena);
     for (const struct mu_tool_option *one = options; one && one->name; one++) {
-        const struct mu_tool_option *full = declaration(one);
+        const struct mu_tool_option *full = declaration_find(one);
         const char *label = mu_text_make(
             &tool->arena, "%s%s%s%s%s", full->letter ? full->letter : "",
             full->letter ? ", " : "", full->name, full->value ? " " : "",
@@ -97,7 +97,7 @@ options_json(const struct mu_tool_option *options)
     json_t *list = json_array();
 
     for (const struct mu_tool_option *one = options; one && one->name; one++) {
-        const struct mu_tool_option *full = declaration(one);
+        const struct mu_tool_option *full = declaration_find(one);
 
         (void)json_array_append_new(
             list, json_pack("{s:s, s:s?, s:s?, s:s?}", "name", full->name, "short",

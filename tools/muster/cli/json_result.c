@@ -256,7 +256,7 @@ on_terminate(int number)
 
 /* 'extra' has fields for the result; if it is null, the command runs in text mode. */
 static int
-collect(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
+command_capture(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
         json_t *extra)
 {
     bool is_text = !extra;
@@ -322,7 +322,7 @@ int
 mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc,
                    char **argv)
 {
-    return collect(tool, run, argc, argv, NULL);
+    return command_capture(tool, run, argc, argv, NULL);
 }
 
 int
@@ -330,7 +330,7 @@ mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc,
                       char **argv)
 {
     json_t *extra = json_object();
-    int code = collect(tool, run, argc, argv, extra);
+    int code = command_capture(tool, run, argc, argv, extra);
 
     json_decref(extra);
     return code;
@@ -341,7 +341,7 @@ mu_json_result_preview(struct mu_tool *tool, mu_tool_function *run, int argc, ch
 {
     json_t *revisions = mu_client_try("revisions");
     json_t *extra = json_pack("{s:O*}", "revision", json_object_get(revisions, "current"));
-    int code = collect(tool, run, argc, argv, extra);
+    int code = command_capture(tool, run, argc, argv, extra);
 
     json_decref(revisions);
     json_decref(extra);

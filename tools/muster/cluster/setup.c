@@ -22,17 +22,17 @@ enum { PATH_SIZE = 1024 };
 static const char *
 program_find(struct mu_tool *tool)
 {
-    char folder[PATH_SIZE];
-    ssize_t length = readlink("/proc/self/exe", folder, sizeof(folder) - 1);
+    char directory[PATH_SIZE];
+    ssize_t length = readlink("/proc/self/exe", directory, sizeof(directory) - 1);
     const char *path;
 
-    folder[length > 0 ? length : 0] = '\0';
-    folder[strrchr(folder, '/') ? strrchr(folder, '/') - folder : 0] = '\0';
-    path = mu_text_make(&tool->arena, "%s/muster-setup", folder);
+    directory[length > 0 ? length : 0] = '\0';
+    directory[strrchr(directory, '/') ? strrchr(directory, '/') - directory : 0] = '\0';
+    path = mu_text_make(&tool->arena, "%s/muster-setup", directory);
     return access(path, X_OK) == 0
                ? path
                : mu_text_make(&tool->arena, "%s/../libexec/muster/muster-setup",
-                              folder);
+                              directory);
 }
 
 /* An interrupt is for the other program, which undoes what it has begun. */

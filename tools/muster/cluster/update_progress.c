@@ -95,7 +95,7 @@ changes_print(const struct mu_tool *tool, const json_t *before, const json_t *up
 }
 
 static bool
-is_moving(const json_t *update)
+is_progressing(const json_t *update)
 {
     const json_t *nodes = json_object_get(update, "nodes");
     const char *state = mu_field_text(update, "state");
@@ -146,7 +146,7 @@ mu_update_progress_follow(struct mu_tool *tool, const char *expected)
     int code = mu_client_ask(tool, json_pack("{s:s}", "request", "update"), &update);
 
     changes_print(tool, NULL, update);
-    while (!code && is_moving(update)) {
+    while (!code && is_progressing(update)) {
         json_t *newer;
 
         (void)poll(NULL, 0, POLL_MS);
@@ -164,7 +164,7 @@ mu_update_progress_follow(struct mu_tool *tool, const char *expected)
                                       "cluster update --status\" on another node");
         }
         json_decref(newer);
-        if (!code && is_moving(update) && tool->timeout_ms >= 0 &&
+        if (!code && is_progressing(update) && tool->timeout_ms >= 0 &&
             mu_clock_now().ms - started_ms >= tool->timeout_ms) {
             code = mu_tool_fail(tool, "timed out (--timeout), but the update continues; see "
                                       "\"muster cluster update --status\"");

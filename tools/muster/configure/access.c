@@ -9,7 +9,7 @@
 struct mu_acl_lines
 mu_access_lines(struct mu_tool *tool, const struct mu_doc *cib)
 {
-    struct mu_acl_lines lines = mu_acl_tell(&tool->arena, cib);
+    struct mu_acl_lines lines = mu_acl_summary_make(&tool->arena, cib);
     struct mu_acl_accounts accounts;
 
     /* The users of this machine say nothing about a file. */
@@ -17,7 +17,7 @@ mu_access_lines(struct mu_tool *tool, const struct mu_doc *cib)
         return lines;
     }
     accounts = mu_accounts_list(&tool->arena, cib);
-    return mu_acl_tell_accounts(&tool->arena, cib, &accounts);
+    return mu_acl_summary_with_accounts(&tool->arena, cib, &accounts);
 }
 
 void
@@ -48,7 +48,7 @@ mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_acl_lines lines;
     MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
-    bool is_told;
+    bool is_printed;
     int code;
 
     code = mu_cib_edit_open(tool, false, &edit);
@@ -57,11 +57,11 @@ mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
     }
     mu_cib_edit_warn_partial(tool);
     lines = mu_access_lines(tool, edit.doc);
-    is_told = mu_tool_answer(
+    is_printed = mu_tool_answer(
         tool, json_pack("{s:o}", "access", mu_access_json(&lines)));
-    if (!is_told && lines.count > 0) {
+    if (!is_printed && lines.count > 0) {
         mu_access_print(&lines);
-    } else if (!is_told) {
+    } else if (!is_printed) {
         mu_output_line("no roles are configured: members of the groups muster "
                        "and haclient have full access, equivalent to root; "
                        "members of muster-view can read everything except "

@@ -2,11 +2,11 @@
 #ifndef MU_TOOLS_MUSTER_ACCESS_H
 #define MU_TOOLS_MUSTER_ACCESS_H
 
-/* Access: how commands show who may do what; model/acl_tell.h finds it out. */
+/* Access: how commands show who may do what; model/acl_summary.h finds it out. */
 
 #include <jansson.h>
 
-#include "model/acl_tell.h"
+#include "model/acl_summary.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns who may do what in 'cib'; for a cluster, with this node's users and groups. */

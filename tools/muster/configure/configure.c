@@ -22,7 +22,7 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
-#include "tools/common/config/begin.h"
+#include "tools/common/config/initial_defaults.h"
 #include "tools/common/config/cib_facts.h"
 #include "tools/common/config/validate.h"
 #include "tools/common/config/xml.h"
@@ -563,7 +563,7 @@ mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
     if (error) {
         return MU_TOOL_FAILED;
     }
-    mu_begin_complete(edit, options->mode == MU_CRM_REPLACE ||
+    mu_initial_defaults_add(edit, options->mode == MU_CRM_REPLACE ||
                                 options->mode == MU_CRM_PUSH);
     /* Most statements need not pay for reading the configuration. */
     return strstr(mu_arena_strndup(&tool->arena, text, size), "self-fencing-witness")

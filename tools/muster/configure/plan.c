@@ -17,7 +17,7 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "tools/muster/simulate/simulate.h"
 
 static void
@@ -125,7 +125,7 @@ simulate_live(struct mu_tool *tool, struct mu_span cib, int argc, char **argv)
     json_auto_t *jobs = tool->past ? ask_past(tool, "jobs") : NULL;
     struct mu_simulation simulation = {
         .tool = tool,
-        .jobs = tool->past ? json_incref(json_object_get(jobs, "jobs")) : mu_job_look_running(tool),
+        .jobs = tool->past ? json_incref(json_object_get(jobs, "jobs")) : mu_job_query_list_active(tool),
         .facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena)};
     int code = tool->past && !(status && jobs)
                    ? MU_TOOL_NO_DAEMON

@@ -105,12 +105,12 @@ on_pause(void *user, int ms)
     return !mu_instant_is_due(drill->deadline, mu_clock_now());
 }
 
-/* 'judged' is the node's entry of "muster fence check". */
+/* 'check_result' is the node's entry of "muster fence check". */
 static json_t *
-fencing_build(struct mu_arena *arena, const char *node, const json_t *judged)
+fencing_build(struct mu_arena *arena, const char *node, const json_t *check_result)
 {
-    const json_t *devices = json_object_get(judged, "devices");
-    bool can_be_fenced = mu_field_is_true(judged, "can_be_fenced");
+    const json_t *devices = json_object_get(check_result, "devices");
+    bool can_be_fenced = mu_field_is_true(check_result, "can_be_fenced");
     const char *text = can_be_fenced ? NULL : "no fence device was found for this node";
     const char *result = "failed";
 
@@ -146,10 +146,10 @@ fencing_test(struct drill *drill)
         code = mu_machines_ask(drill->tool, drill->connection,
                                &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING}, &machines);
     }
-    nodes = mu_fence_answers_judge(machines);
+    nodes = mu_fence_answers_evaluate(machines);
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const char *name = snapshot->status->nodes[i].name;
-        const json_t *judged = mu_field_find(nodes, "node", name);
+        const json_t *check_result = mu_field_find(nodes, "node", name);
 
         if (!run->is_active[i] && (run->nodes ? !run->nodes[i] : run->resources != NULL)) {
             continue;
@@ -158,8 +158,8 @@ fencing_test(struct drill *drill)
             (void)json_array_append_new(fencing,
                                         json_pack("{s:s, s:s, s:s}", "node", name, "result",
                                                   "not tested", "text", obstacle));
-        } else if (judged) {
-            (void)json_array_append_new(fencing, fencing_build(&drill->tool->arena, name, judged));
+        } else if (check_result) {
+            (void)json_array_append_new(fencing, fencing_build(&drill->tool->arena, name, check_result));
         }
     }
     json_decref(nodes);

@@ -106,7 +106,7 @@ events_fetch(struct mu_live_drill *drill)
 
 /* Returns false if the daemon does not respond, as during its restart. */
 static bool
-observe(struct mu_live_drill *drill)
+status_poll(struct mu_live_drill *drill)
 {
     json_t *status = mu_client_try_status();
 
@@ -454,7 +454,7 @@ drill_follow(struct mu_live_drill *drill)
 
     while (progress->stage != MU_DRILL_DONE) {
         const uint32_t serial = progress->serial;
-        const int code = observe(drill) ? drill_poll(drill) : MU_TOOL_OK;
+        const int code = status_poll(drill) ? drill_poll(drill) : MU_TOOL_OK;
 
         if (code) {
             return code;
@@ -544,7 +544,7 @@ failback_finish(struct mu_live_drill *drill)
     struct mu_live_drill_phase *phase = &drill->phases[MU_LIVE_DRILL_FAILBACK];
     const struct mu_drill_nodes *nodes;
 
-    while (!(observe(drill) && mu_field_is(drill->status, "health", "healthy")) && !is_interrupted &&
+    while (!(status_poll(drill) && mu_field_is(drill->status, "health", "healthy")) && !is_interrupted &&
            !progress->is_aborted && json_array_size(drill->findings) == 0) {
         if (mu_instant_is_due(deadline, mu_clock_now())) {
             finding_add(drill, "the cluster is not healthy after --timeout; run \"muster status\"");

@@ -21,7 +21,7 @@
 #include "tools/common/preview/forecast.h"
 #include "tools/common/preview/job_loss.h"
 #include "tools/muster/drill/live_drill.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "whatif/downtime.h"
 #include "whatif/inject.h"
 
@@ -129,7 +129,7 @@ fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot 
         return "the other nodes would lose quorum; omit --fence";
     }
     machines = machines_ask(drill->tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING});
-    nodes = machines ? mu_fence_answers_judge(machines) : NULL;
+    nodes = machines ? mu_fence_answers_evaluate(machines) : NULL;
     works = mu_field_is_true(mu_field_find(nodes, "node", drill->record.origin), "can_be_fenced");
     json_decref(nodes);
     json_decref(machines);
@@ -139,7 +139,7 @@ fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot 
 static void
 fencing_warn(const struct mu_live_drill *drill)
 {
-    json_t *jobs = mu_job_look_running(drill->tool);
+    json_t *jobs = mu_job_query_list_active(drill->tool);
     json_t *losses = mu_job_loss_of(jobs, drill->record.origin);
 
     mu_tool_warn(drill->tool, "a fencing cannot be withdrawn: if it fails, the node stays unclean "

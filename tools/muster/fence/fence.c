@@ -92,9 +92,9 @@ print_node(struct mu_arena *arena, const json_t *node)
     }
 }
 
-/* Asks all devices; '*ret_nodes' is what mu_fence_answers_judge() returns. */
+/* Asks all devices; '*ret_nodes' is what mu_fence_answers_evaluate() returns. */
 static int
-devices_ask(struct mu_tool *tool, json_t **ret_nodes)
+devices_query(struct mu_tool *tool, json_t **ret_nodes)
 {
     json_t *machines = NULL;
     int code;
@@ -105,7 +105,7 @@ devices_ask(struct mu_tool *tool, json_t **ret_nodes)
     code =
         mu_machines_query(tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING}, &machines);
     if (!code) {
-        *ret_nodes = mu_fence_answers_judge(machines);
+        *ret_nodes = mu_fence_answers_evaluate(machines);
         json_decref(machines);
     }
     return code;
@@ -130,7 +130,7 @@ nodes_pick(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
 }
 
 static bool
-is_good(const json_t *node)
+are_devices_healthy(const json_t *node)
 {
     mu_field_foreach(way, node, "devices") {
         const json_t *lease = json_object_get(way, "lease");
@@ -152,7 +152,7 @@ print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
     size_t count = 0;
 
     mu_field_foreach_in(node, nodes) {
-        if (is_brief && is_good(node) && mu_field_text(node, "node")) {
+        if (is_brief && are_devices_healthy(node) && mu_field_text(node, "node")) {
             good[count++] = mu_field_text(node, "node");
         } else {
             print_node(&tool->arena, node);
@@ -168,7 +168,7 @@ static int
 devices_check(struct mu_tool *tool, int argc, char **argv)
 {
     json_auto_t *nodes = NULL;
-    int code = devices_ask(tool, &nodes);
+    int code = devices_query(tool, &nodes);
 
     if (!code && argc > 0) {
         code = nodes_pick(tool, argc, argv, &nodes);
@@ -177,7 +177,7 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     mu_field_foreach_in(node, nodes) {
-        code = is_good(node) ? code : MU_TOOL_WARNED;
+        code = are_devices_healthy(node) ? code : MU_TOOL_WARNED;
     }
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
         print_nodes(tool, nodes, argc == 0 && json_array_size(nodes) > NODES_LISTED_MAX);

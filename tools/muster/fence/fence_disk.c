@@ -88,7 +88,7 @@ disks_find(struct disks *disks, int argc, char **argv)
 
 /* Names on a disk were written by any program. */
 static const char *
-clean(struct mu_tool *tool, const char *text)
+text_sanitize(struct mu_tool *tool, const char *text)
 {
     return mu_text_clean(&tool->arena, text, MU_TEXT_LINE);
 }
@@ -108,7 +108,7 @@ static json_t *
 disk_json(struct mu_tool *tool, const char *path, const struct mu_sbd_task_result *result,
           const char *problem)
 {
-    json_t *disk = json_pack("{s:s, s:s?}", "path", clean(tool, path), "problem", problem);
+    json_t *disk = json_pack("{s:s, s:s?}", "path", text_sanitize(tool, path), "problem", problem);
     const struct mu_sbd_header *header = &result->header;
     char uuid[MU_SBD_UUID_TEXT_SIZE];
     json_t *slots;
@@ -122,8 +122,8 @@ disk_json(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resul
 
         json_array_append_new(
             slots, json_pack("{s:i, s:s, s:s, s:s, s:s}", "slot", (int)slot->index, "node",
-                             clean(tool, slot->name), "message", mu_sbd_pill_name(slot->pill),
-                             "sender", clean(tool, slot->sender), "heartbeat",
+                             text_sanitize(tool, slot->name), "message", mu_sbd_pill_name(slot->pill),
+                             "sender", text_sanitize(tool, slot->sender), "heartbeat",
                              heartbeat_name(result, i)));
     }
     mu_sbd_format_uuid(header, uuid);
@@ -157,13 +157,13 @@ disk_print(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resu
         row = mu_table_add(&table);
         row->indent = 2;
         row->cells[0].text = mu_text_make(&tool->arena, "%u", slot->index);
-        row->cells[1].text = clean(tool, slot->name);
+        row->cells[1].text = text_sanitize(tool, slot->name);
         row->cells[2].text = heartbeat_name(result, i);
         row->cells[3].text = slot->pill == MU_GUARD_PILL_NONE
                                  ? mu_sbd_pill_name(slot->pill)
                                  : mu_text_make(&tool->arena, "%s from %s",
                                                 mu_sbd_pill_name(slot->pill),
-                                                clean(tool, slot->sender));
+                                                text_sanitize(tool, slot->sender));
     }
     mu_table_print(&table);
 }
@@ -194,7 +194,7 @@ problem_find(const struct disks *disks, const struct mu_sbd_task_result *result)
     const char *problem;
 
     if (result->fault.text[0] != '\0') {
-        return clean(disks->tool, result->fault.text);
+        return text_sanitize(disks->tool, result->fault.text);
     }
     problem = msgwait_check(disks, result, MU_GUARD_TIMING_LATE);
     return problem ? problem : msgwait_check(disks, result, MU_GUARD_TIMING_EXACT);
@@ -307,7 +307,7 @@ outage_choose(const struct disks *disks)
                      mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size) ? ""
                                                                                           : text,
                      &conf);
-    return mu_guard_default_outage_ms(mu_pace_lost_ms(&conf.pace, conf.nodes_count));
+    return mu_guard_default_outage_ms(mu_token_profile_lost_ms(&conf.pace, conf.nodes_count));
 }
 
 static int
@@ -335,7 +335,7 @@ create(const struct disks *disks)
                                 result->fault.text);
         }
         json_array_append_new(all, result ? disk_json(tool, task.path, result, NULL)
-                                          : json_pack("{s:s}", "path", clean(tool, task.path)));
+                                          : json_pack("{s:s}", "path", text_sanitize(tool, task.path)));
         if (!tool->is_json) {
             mu_output_format("%s %s: watchdog timeout %u s, msgwait %u s\n",
                              result ? "formatted" : "would format", task.path, header.watchdog_s,
@@ -366,7 +366,7 @@ clear(const struct disks *disks, const char *node)
                                 result->fault.text);
             continue;
         }
-        json_array_append_new(all, json_pack("{s:s, s:s}", "path", clean(tool, task.path),
+        json_array_append_new(all, json_pack("{s:s, s:s}", "path", text_sanitize(tool, task.path),
                                              "message", mu_sbd_pill_name(result->pill)));
         if (!tool->is_json && result->pill == MU_GUARD_PILL_NONE) {
             mu_output_format("%s: the mailbox of %s is already clear\n", task.path, node);
@@ -376,7 +376,7 @@ clear(const struct disks *disks, const char *node)
                              mu_sbd_pill_name(result->pill), node);
         }
     }
-    (void)mu_tool_answer(tool, json_pack("{s:s, s:o, s:b}", "node", clean(tool, node), "disks", all,
+    (void)mu_tool_answer(tool, json_pack("{s:s, s:o, s:b}", "node", text_sanitize(tool, node), "disks", all,
                                          "dry_run", tool->is_dry_run));
     return code;
 }

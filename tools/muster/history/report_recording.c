@@ -35,7 +35,7 @@ report_omission(struct mu_report_archive *report, const char *name, const struct
 
 /* Leaves the size at 0 if the segment is too old or unusable. */
 static int
-learn_secrets(struct mu_report_archive *report, struct mu_masker *masker, struct part *part,
+collect_secrets(struct mu_report_archive *report, struct mu_masker *masker, struct part *part,
               struct mu_arena *arena, struct mu_errbuf *err)
 {
     struct mu_segment segment;
@@ -139,7 +139,7 @@ mu_report_add_recording(struct mu_report_archive *report)
         parts[i].name = mu_text_make(kept, MU_SEGMENT_DIRECTORY "/%s",
                                      mu_segment_list_name(kept, files.items[i].number));
         mu_arena_reset(&arena);
-        if (learn_secrets(report, &masker, &parts[i], &arena, &err) < 0) {
+        if (collect_secrets(report, &masker, &parts[i], &arena, &err) < 0) {
             report_omission(report, parts[i].name, &err);
         }
     }

@@ -11,7 +11,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_names.h"
 #include "tools/muster/job/job_options.h"
 #include "tools/muster/job/job_paths.h"
@@ -85,12 +85,12 @@ mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_pack("{s:I}", "id", (json_int_t)id))) {
         mu_output_format("%llu\n", (unsigned long long)id);
     }
-    return tool->is_waiting ? mu_job_look_wait(tool, &id, 1) : MU_TOOL_OK;
+    return tool->is_waiting ? mu_job_query_wait(tool, &id, 1) : MU_TOOL_OK;
 }
 
 /* Appends the request for an argument JOB or JOB.TASKS. Returns an exit code. */
 static int
-word_add(struct mu_tool *tool, const char *argument, json_t *requests)
+control_request_add(struct mu_tool *tool, const char *argument, json_t *requests)
 {
     bool takes_tasks = strcmp(tool->datum, "cancel") == 0 || strcmp(tool->datum, "retry") == 0;
     size_t length = strcspn(argument, ".");
@@ -112,7 +112,7 @@ word_add(struct mu_tool *tool, const char *argument, json_t *requests)
 }
 
 int
-mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
+mu_muster_job_control(struct mu_tool *tool, int argc, char **argv)
 {
     json_auto_t *requests = json_array();
     int worst = MU_TOOL_OK;
@@ -123,7 +123,7 @@ mu_muster_job_word(struct mu_tool *tool, int argc, char **argv)
         worst = mu_error_needs_cluster(tool);
     }
     for (int k = 0; k < argc && !worst; k++) {
-        worst = word_add(tool, argv[k], requests);
+        worst = control_request_add(tool, argv[k], requests);
     }
     if (worst || tool->is_dry_run) {
         return worst ? worst : mu_job_preview_show(tool, requests);

@@ -35,7 +35,7 @@ is_listed(const json_t *items, const char *key, const char *name)
 
 /* Returns a suggestion to append to a message, or an empty string. */
 static const char *
-hint(struct mu_tool *tool, const json_t *items, const char *key, const char *name)
+suggestion_text(struct mu_tool *tool, const json_t *items, const char *key, const char *name)
 {
     const char **names = mu_arena_new(&tool->arena, const char *, json_array_size(items) + 1);
     const char *nearest;
@@ -48,7 +48,7 @@ hint(struct mu_tool *tool, const json_t *items, const char *key, const char *nam
 }
 
 static void
-places_warn(struct mu_tool *tool, const char *node, const char *resource)
+placement_warn(struct mu_tool *tool, const char *node, const char *resource)
 {
     json_auto_t *status = mu_client_try_status();
     const json_t *nodes = json_object_get(status, "nodes");
@@ -56,11 +56,11 @@ places_warn(struct mu_tool *tool, const char *node, const char *resource)
 
     if (node && json_array_size(nodes) > 0 && !is_listed(nodes, "name", node)) {
         mu_tool_warn(tool, "node \"%s\" not found%s; the job waits until that node joins", node,
-                     hint(tool, nodes, "name", node));
+                     suggestion_text(tool, nodes, "name", node));
     }
     if (resource && resources && (strchr(resource, ':') || !is_listed(resources, "id", resource))) {
         mu_tool_warn(tool, "resource \"%s\" not found%s; the job waits until it is active",
-                     resource, hint(tool, resources, "id", resource));
+                     resource, suggestion_text(tool, resources, "id", resource));
     }
 }
 
@@ -87,7 +87,7 @@ capacity_of(const struct mu_config_node *node, const struct mu_loads *loads, con
 
 /* Returns the built-in capacity that 'name' is presumably a mistake for, or null. */
 static const char *
-need_meant(const char *name)
+capacity_name_suggest(const char *name)
 {
     static const struct mu_pair others[] = {
         {"cpu", "cpu"},       {"cpus", "cpu"},   {"core", "cpu"},   {"cores", "cpu"},
@@ -124,11 +124,11 @@ need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
             largest = node->name;
         }
     }
-    if (most == 0 && !only && need_meant(need.name)) {
+    if (most == 0 && !only && capacity_name_suggest(need.name)) {
         mu_tool_warn(tool,
                      "no node has the capacity \"%s\", so the job waits; define it, or cancel the "
                      "job and use --need %s=AMOUNT",
-                     need.name, need_meant(need.name));
+                     need.name, capacity_name_suggest(need.name));
     } else if (most == 0 && !only) {
         mu_tool_warn(tool,
                      "no node has the capacity \"%s\"; the job waits until you run \"muster node "
@@ -179,7 +179,7 @@ queue_warn(struct mu_tool *tool, const char *queue)
         mu_tool_warn(tool,
                      "queue \"%s\" not found%s, so it has no limits; to set some, run \"muster "
                      "configure property job-queue-%s=at-once=4\"",
-                     queue, hint(tool, queues, "name", queue), queue);
+                     queue, suggestion_text(tool, queues, "name", queue), queue);
     }
 }
 
@@ -191,7 +191,7 @@ mu_job_names_warn(struct mu_tool *tool, json_t *job)
     json_t *needs = json_object_get(job, "needs");
 
     if (node || resource) {
-        places_warn(tool, node, resource);
+        placement_warn(tool, node, resource);
     }
     if (mu_field_text(job, "queue")) {
         queue_warn(tool, mu_field_text(job, "queue"));

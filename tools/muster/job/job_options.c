@@ -28,7 +28,7 @@ struct form {
 };
 
 static void
-put(struct form *form, const char *name, json_t *value)
+field_put(struct form *form, const char *name, json_t *value)
 {
     (void)json_object_set_new(form->job, name, value);
 }
@@ -36,7 +36,7 @@ put(struct form *form, const char *name, json_t *value)
 /* Returns the value of an option that takes one, or null. As in all commands the last value
  * counts, but two values of an option that 'is_selecting' are rather meant as a list. */
 static const char *
-take_one(struct form *form, const char *name, bool is_selecting)
+take_value(struct form *form, const char *name, bool is_selecting)
 {
     const char *value = mu_arguments_text(form->tool, name);
     const char *other;
@@ -59,9 +59,9 @@ take_one(struct form *form, const char *name, bool is_selecting)
 }
 
 static const char *
-take(struct form *form, const char *name)
+take_option(struct form *form, const char *name)
 {
-    return take_one(form, name, false);
+    return take_value(form, name, false);
 }
 
 /* Sets 'name' of 'object'; takes the reference to 'value'. Names must be UTF-8. */
@@ -76,11 +76,11 @@ put_named(struct form *form, json_t *object, const char *name, json_t *value)
 static void
 take_text(struct form *form, const char *option, const char *name, bool is_selecting)
 {
-    const char *value = take_one(form, option, is_selecting);
+    const char *value = take_value(form, option, is_selecting);
     json_t *text = value ? json_string(value) : NULL;
 
     if (text) {
-        put(form, name, text);
+        field_put(form, name, text);
     } else if (value) {
         form->code = mu_error_invalid(form->tool, value, option, "UTF-8");
     }
@@ -89,7 +89,7 @@ take_text(struct form *form, const char *option, const char *name, bool is_selec
 static void
 take_number(struct form *form, const char *option, const char *name, int min, int max)
 {
-    const char *value = take(form, option);
+    const char *value = take_option(form, option);
     int64_t number = mu_arguments_number(form->tool, option, 0);
 
     if (value && (number < min || number > max)) {
@@ -97,7 +97,7 @@ take_number(struct form *form, const char *option, const char *name, int min, in
             form->tool, value, option,
             mu_text_make(&form->tool->arena, "a number from %d to %d", min, max));
     } else if (value) {
-        put(form, name, json_integer(number));
+        field_put(form, name, json_integer(number));
     }
 }
 
@@ -116,9 +116,9 @@ is_repeated(const char *text)
 }
 
 static void
-take_moment(struct form *form, const char *option, const char *name)
+take_time(struct form *form, const char *option, const char *name)
 {
-    const char *value = take(form, option);
+    const char *value = take_option(form, option);
     const struct mu_timespec spec = {option, value, MU_USER_TIME_NEXT, .is_local = true};
     int64_t wall_ms;
 
@@ -139,7 +139,7 @@ take_moment(struct form *form, const char *option, const char *name)
         form->code =
             mu_error_invalid(form->tool, value, option, "a time in the future");
     } else {
-        put(form, name, json_integer(wall_ms));
+        field_put(form, name, json_integer(wall_ms));
         if (strlen(value) == strlen("HHMM") && !value[strspn(value, "0123456789")]) {
             mu_tool_warn(form->tool, "%s %s means %s seconds from now; write a time of day as "
                                      "HH:MM", option, value, value);
@@ -151,7 +151,7 @@ static void
 take_flag(struct form *form, const char *option, const char *name)
 {
     if (mu_arguments_has(form->tool, option)) {
-        put(form, name, json_true());
+        field_put(form, name, json_true());
     }
 }
 
@@ -175,7 +175,7 @@ static void
 take_array(struct form *form)
 {
     struct mu_arena *arena = &form->tool->arena;
-    const char *value = take_one(form, "--array", true);
+    const char *value = take_value(form, "--array", true);
     const char *percent = value ? strchr(value, '%') : NULL;
     struct mu_job_span span;
     int64_t at_once = 0;
@@ -192,11 +192,11 @@ take_array(struct form *form)
                                     value, MU_JOB_PARTS_MAX);
         return;
     }
-    put(form, "parts", json_integer((span.last - span.first) / span.step + 1));
-    put(form, "at_once", json_integer(at_once < MU_JOB_PARTS_MAX ? at_once : MU_JOB_PARTS_MAX));
+    field_put(form, "parts", json_integer((span.last - span.first) / span.step + 1));
+    field_put(form, "at_once", json_integer(at_once < MU_JOB_PARTS_MAX ? at_once : MU_JOB_PARTS_MAX));
     if (span.first != 1 || span.step != 1) {
-        put(form, "first_index", json_integer(span.first));
-        put(form, "index_step", json_integer(span.step));
+        field_put(form, "first_index", json_integer(span.first));
+        field_put(form, "index_step", json_integer(span.step));
     }
 }
 
@@ -237,7 +237,7 @@ take_needs(struct form *form)
     while (!form->code && (value = mu_arguments_next(form->tool, "--need", &cursor))) {
         take_need(form, value, needs);
     }
-    put(form, "needs", needs);
+    field_put(form, "needs", needs);
 }
 
 bool
@@ -286,7 +286,7 @@ take_after(struct form *form, const char *option, const char *name)
         }
     }
     if (json_array_size(after) > 0) {
-        put(form, name, json_incref(after));
+        field_put(form, name, json_incref(after));
     }
 }
 
@@ -336,13 +336,13 @@ take_environment(struct form *form)
         put_named(form, environment, MU_JOB_NEED_MIB_VARIABLE,
                   json_sprintf("%d", form->memory_mib));
     }
-    put(form, "environment", environment);
+    field_put(form, "environment", environment);
 }
 
 static void
 take_user(struct form *form)
 {
-    const char *name = take_one(form, "--user", true);
+    const char *name = take_value(form, "--user", true);
     struct mu_nss_user user;
 
     if (!name || form->code) {
@@ -356,7 +356,7 @@ take_user(struct form *form)
         return;
     }
     take_text(form, "--user", "user", true);
-    put(form, "uid", json_integer(user.uid));
+    field_put(form, "uid", json_integer(user.uid));
 }
 
 static void
@@ -373,13 +373,13 @@ take_priority(struct form *form)
 static void
 take_duration(struct form *form, const char *option, const char *name, int64_t min_ms)
 {
-    const char *value = take(form, option);
+    const char *value = take_option(form, option);
     int64_t duration_ms = mu_arguments_number(form->tool, option, 0);
 
     if (value && duration_ms < min_ms) {
         form->code = mu_error_invalid(form->tool, value, option, "a duration such as 90 or 2h");
     } else if (value) {
-        put(form, name, json_integer(duration_ms));
+        field_put(form, name, json_integer(duration_ms));
     }
 }
 
@@ -388,7 +388,7 @@ mu_job_options_read_time(struct mu_tool *tool, const char *option, json_t *objec
 {
     struct form form = {.tool = tool, .job = object};
 
-    take_moment(&form, option, name);
+    take_time(&form, option, name);
     return form.code;
 }
 
@@ -396,7 +396,7 @@ int
 mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_paths)
 {
     struct form *form = &(struct form){.tool = tool, .job = job};
-    const char *folder;
+    const char *directory;
 
     take_text(form, "--name", "name", false);
     take_text(form, "--queue", "queue", false);
@@ -406,8 +406,8 @@ mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_
     take_number(form, "--retries", "retries", 0, MU_JOB_RETRIES_MAX);
     take_duration(form, "--retry-delay", "retry_delay_ms", 0);
     take_duration(form, "--limit", "limit_ms", 1);
-    take_moment(form, "--at", "not_before_ms");
-    take_moment(form, "--begin-by", "begin_by_ms");
+    take_time(form, "--at", "not_before_ms");
+    take_time(form, "--begin-by", "begin_by_ms");
     take_flag(form, "--once", "once");
     take_flag(form, "--hold", "held");
     take_array(form);
@@ -417,15 +417,15 @@ mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_
     take_after(form, "--after-any", "after_any");
     take_environment(form);
     take_user(form);
-    ret_paths->script = take_one(form, "--script", true);
-    ret_paths->output = take(form, "--output");
-    ret_paths->directory = take(form, "--directory");
-    folder = take(form, "--folder");
-    if (folder && ret_paths->directory && strcmp(folder, ret_paths->directory) != 0) {
-        mu_tool_warn(tool, "--folder %s is overridden by --directory %s", folder,
+    ret_paths->script = take_value(form, "--script", true);
+    ret_paths->output = take_option(form, "--output");
+    ret_paths->directory = take_option(form, "--directory");
+    directory = take_option(form, "--folder");
+    if (directory && ret_paths->directory && strcmp(directory, ret_paths->directory) != 0) {
+        mu_tool_warn(tool, "--folder %s is overridden by --directory %s", directory,
                      ret_paths->directory);
     }
-    ret_paths->directory = ret_paths->directory ? ret_paths->directory : folder;
+    ret_paths->directory = ret_paths->directory ? ret_paths->directory : directory;
     if (tool->timeout_ms >= 0 && !tool->is_waiting) {
         mu_tool_warn(tool, "--timeout limits only the wait of this command; to limit the run "
                            "time of the job, use --limit");

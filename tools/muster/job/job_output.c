@@ -13,7 +13,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_wait.h"
 
 enum {
@@ -27,17 +27,17 @@ enum {
 struct reader {
     struct mu_tool *tool;
     struct mu_job_task task;
-    struct mu_job_patience patience;
+    struct mu_job_wait_limit wait_limit;
     struct mu_text_buffer collected; /* Hexadecimal digits, for one JSON answer. */
     json_t *job;                     /* As seen last, with the runs of the task. */
     int64_t run;                     /* That is being read; 0: none yet. */
     int64_t offset;
     bool is_old_daemon; /* Release 0.2 knows no run numbers. */
-    bool has_news;      /* Something was printed since the last pause. */
+    bool has_new_output;      /* Something was printed since the last pause. */
 };
 
 static int
-digit(char one)
+hex_digit_value(char one)
 {
     return one >= 'a' ? one - 'a' + 10 : one - '0';
 }
@@ -53,7 +53,7 @@ write_bytes(const struct mu_tool *tool, const char *digits)
     mu_arena_init(&arena, ((size_t)1 << 20) + 2 * size);
     bytes = mu_arena_new(&arena, char, size + 1);
     for (size_t i = 0; i < size; i++) {
-        bytes[i] = (char)(digit(digits[2 * i]) << 4 | digit(digits[2 * i + 1]));
+        bytes[i] = (char)(hex_digit_value(digits[2 * i]) << 4 | hex_digit_value(digits[2 * i + 1]));
     }
     if (tool->is_json) {
         json_t *text = memchr(bytes, '\0', size) ? NULL : json_stringn(bytes, size);
@@ -83,7 +83,7 @@ emit(struct reader *reader, const char *digits)
     } else {
         write_bytes(reader->tool, digits);
     }
-    reader->has_news = true;
+    reader->has_new_output = true;
 }
 
 static void
@@ -102,9 +102,9 @@ emit_gap(struct reader *reader, int64_t size)
 /* ---- The task and its runs ------------------------------------------------------------ */
 
 static int
-job_ask(struct reader *reader)
+job_fetch(struct reader *reader)
 {
-    json_t *request = mu_job_look_request("jobs", reader->task.id);
+    json_t *request = mu_job_query_request("jobs", reader->task.id);
     struct mu_client_answer answer = {.takes_refusal = !reader->is_old_daemon};
     int code;
 
@@ -113,7 +113,7 @@ job_ask(struct reader *reader)
         (void)json_object_set_new(request, reader->task.index < 0 ? "last_task" : "task",
                                   json_integer(reader->task.index < 0 ? 0 : reader->task.index));
     }
-    code = mu_job_wait_ask(reader->tool, &reader->patience, request, &answer);
+    code = mu_job_wait_ask(reader->tool, &reader->wait_limit, request, &answer);
     json_decref(reader->job);
     reader->job = json_incref(json_array_get(json_object_get(answer.result, "jobs"), 0));
     json_decref(answer.result);
@@ -197,7 +197,7 @@ fail_missing(const struct reader *reader, const char *node)
 static int
 chunk_print(struct reader *reader, int64_t *ret_size)
 {
-    json_t *request = mu_job_look_request("job-output", reader->task.id);
+    json_t *request = mu_job_query_request("job-output", reader->task.id);
     struct mu_client_answer answer = {.takes_refusal = true};
     const json_t *facts;
     const char *digits;
@@ -208,7 +208,7 @@ chunk_print(struct reader *reader, int64_t *ret_size)
     if (reader->run > 0) {
         (void)json_object_set_new(request, "run", json_integer(reader->run));
     }
-    code = mu_job_wait_ask(reader->tool, &reader->patience, request, &answer);
+    code = mu_job_wait_ask(reader->tool, &reader->wait_limit, request, &answer);
     facts = json_object_get(answer.result, "facts");
     digits = mu_field_text(facts, "data");
     *ret_size = digits ? (int64_t)strlen(digits) / 2 : 0;
@@ -270,7 +270,7 @@ follow(struct reader *reader)
     int64_t pause_ms = PAUSE_FIRST_MS;
     int code = MU_TOOL_OK;
 
-    reader->patience.until_ms = INT64_MAX;
+    reader->wait_limit.until_ms = INT64_MAX;
     while (!code) {
         bool has_ended = is_in_state(reader, "ended");
         const json_t *next = run_find(reader, reader->run, false);
@@ -295,13 +295,13 @@ follow(struct reader *reader)
                                 "timed out waiting for job %s to start; run \"muster job show %s\"",
                                 task_name(reader), task_name(reader));
         }
-        pause_ms = reader->has_news ? PAUSE_FIRST_MS : 2 * pause_ms;
+        pause_ms = reader->has_new_output ? PAUSE_FIRST_MS : 2 * pause_ms;
         pause_ms = pause_ms < PAUSE_LAST_MS ? pause_ms : PAUSE_LAST_MS;
-        reader->has_news = false;
+        reader->has_new_output = false;
         if (!pause_while_read(pause_ms)) {
             break;
         }
-        code = job_ask(reader);
+        code = job_fetch(reader);
     }
     return code;
 }
@@ -351,7 +351,7 @@ static int
 task_print(struct reader *reader)
 {
     struct mu_tool *tool = reader->tool;
-    int code = job_ask(reader);
+    int code = job_fetch(reader);
 
     if (code) {
         return code;
@@ -378,8 +378,8 @@ int
 mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
 {
     int64_t ready_ms = mu_tool_timeout_ms(tool, READY_MS);
-    struct reader reader = {.tool = tool, .patience.until_ms = mu_tool_now_ms() + ready_ms};
-    int code = mu_job_look_argument(tool, argc, argv, &reader.task);
+    struct reader reader = {.tool = tool, .wait_limit.until_ms = mu_tool_now_ms() + ready_ms};
+    int code = mu_job_query_parse_argument(tool, argc, argv, &reader.task);
 
     mu_text_buffer_init(&reader.collected, &tool->arena);
     code = code ? code : task_print(&reader);

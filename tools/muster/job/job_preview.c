@@ -13,7 +13,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 
 /* As the daemon would see who asks. */
 static struct mu_api_credentials
@@ -100,7 +100,7 @@ jobs_settle(struct mu_tool *tool, struct mu_state *state, const struct mu_loads 
 
 /* A reason for waiting may change with every job that comes or goes. */
 static bool
-is_other(const json_t *was, const json_t *is)
+has_job_changed(const json_t *was, const json_t *is)
 {
     static const char *const members[] = {"state", "held", "parts", "runs"};
 
@@ -115,10 +115,10 @@ is_other(const json_t *was, const json_t *is)
 
 /* Both are sorted by id. Returns a new array. */
 static json_t *
-news_list(const json_t *before, const json_t *after, const uint64_t *asked,
+changed_jobs_list(const json_t *before, const json_t *after, const uint64_t *asked,
           size_t asked_count)
 {
-    json_t *news = json_array();
+    json_t *changes = json_array();
     size_t at = 0;
     json_t *job;
     size_t i;
@@ -135,11 +135,11 @@ news_list(const json_t *before, const json_t *after, const uint64_t *asked,
                at < json_array_size(before)) {
             at++;
         }
-        if (is_asked || is_other(json_array_get(before, at), job)) {
-            (void)json_array_append(news, job);
+        if (is_asked || has_job_changed(json_array_get(before, at), job)) {
+            (void)json_array_append(changes, job);
         }
     }
-    return news;
+    return changes;
 }
 
 /* Whether an ACL role lets the user change jobs, but withholds the state that a preview needs. */
@@ -184,7 +184,7 @@ effect_show(struct mu_tool *tool, const json_t *requests)
     uint32_t coordinator;
     json_auto_t *before = NULL;
     json_auto_t *after = NULL;
-    json_auto_t *news = NULL;
+    json_auto_t *changes = NULL;
     int worst = mu_snapshot_get_state(tool, &state, &coordinator);
 
     if (worst) {
@@ -199,10 +199,10 @@ effect_show(struct mu_tool *tool, const json_t *requests)
         worst = code ? code : worst;
     }
     after = jobs_settle(tool, state, &loads);
-    news = news_list(before, after, asked, asked_count);
+    changes = changed_jobs_list(before, after, asked, asked_count);
     if (asked_count > 0 &&
-        !mu_tool_answer(tool, json_pack("{s:O}", "jobs", news))) {
-        mu_job_look_write(tool, news, "New state");
+        !mu_tool_answer(tool, json_pack("{s:O}", "jobs", changes))) {
+        mu_job_query_print_table(tool, changes, "New state");
     }
     return worst;
 }

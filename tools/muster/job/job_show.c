@@ -8,7 +8,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_text.h"
 
 enum { ACTIVE_SHOWN_MAX = 40 }; /* Running tasks, and their nodes. */
@@ -26,7 +26,7 @@ write_field(const char *name, const char *text)
 }
 
 static const char *
-joined(struct mu_tool *tool, const json_t *texts)
+strings_join(struct mu_tool *tool, const json_t *texts)
 {
     struct mu_text_buffer text;
     const json_t *one;
@@ -317,16 +317,16 @@ write_job(struct mu_tool *tool, const json_t *job)
     }
     write_field("directory", mu_field_text(job, "folder"));
     write_field("output", mu_field_text(job, "output"));
-    write_field("environment", joined(tool, json_object_get(job, "environment")));
+    write_field("environment", strings_join(tool, json_object_get(job, "environment")));
     write_field("needs", needs_of(tool, json_object_get(job, "needs")));
     write_usage(tool, job);
     write_field("priority", number_of(tool, job, "priority"));
     write_field("queue", mu_field_text(job, "queue"));
     write_field("only on", mu_field_text(job, "node"));
     write_field("with", mu_field_text(job, "resource"));
-    write_field("after", joined(tool, json_object_get(job, "after")));
-    write_field("on failure", joined(tool, json_object_get(job, "after_failure")));
-    write_field("after any", joined(tool, json_object_get(job, "after_any")));
+    write_field("after", strings_join(tool, json_object_get(job, "after")));
+    write_field("on failure", strings_join(tool, json_object_get(job, "after_failure")));
+    write_field("after any", strings_join(tool, json_object_get(job, "after_any")));
     write_field("time limit", span_text(tool, mu_field_number(job, "limit_ms")));
     write_field("retries", number_of(tool, job, "retries"));
     write_field("retry delay", span_text(tool, mu_field_number(job, "retry_delay_ms")));
@@ -351,7 +351,7 @@ write_job(struct mu_tool *tool, const json_t *job)
 
 /* Replaces the selection of results in 'job' by those of all tasks, in the order of the tasks. */
 static int
-all_ends_ask(struct mu_tool *tool, json_t *job)
+all_results_fetch(struct mu_tool *tool, json_t *job)
 {
     int64_t stride = TASKS_PER_REQUEST * mu_field_number(job, "index_step");
     int64_t last = last_index(job);
@@ -360,7 +360,7 @@ all_ends_ask(struct mu_tool *tool, json_t *job)
     int code = MU_TOOL_OK;
 
     for (int64_t at = mu_field_number(job, "first_index"); !code && at <= last; at += stride) {
-        json_t *request = mu_job_look_request("jobs", (uint64_t)mu_field_number(job, "id"));
+        json_t *request = mu_job_query_request("jobs", (uint64_t)mu_field_number(job, "id"));
         json_t *answer = NULL;
         const json_t *page;
 
@@ -385,19 +385,19 @@ mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
     json_auto_t *answer = NULL;
     json_t *request;
     json_t *job;
-    int code = mu_job_look_argument(tool, argc, argv, &task);
+    int code = mu_job_query_parse_argument(tool, argc, argv, &task);
 
     if (code) {
         return code;
     }
-    request = mu_job_look_request("jobs", task.id);
+    request = mu_job_query_request("jobs", task.id);
     if (task.index >= 0) {
         (void)json_object_set_new(request, "task", json_integer(task.index));
     }
     code = mu_client_ask(tool, request, &answer);
     job = json_array_get(json_object_get(answer, "jobs"), 0);
     if (tool->is_full && task.index < 0 && mu_field_number(job, "ends_omitted") > 0) {
-        code = all_ends_ask(tool, job);
+        code = all_results_fetch(tool, job);
     }
     if (!code && !mu_tool_answer(tool, json_incref(job))) {
         write_job(tool, job);

@@ -82,7 +82,7 @@ has_later_run(const json_t *runs, const json_t *end)
 
 /* What follows an end that is not the outcome of its task. */
 static const char *
-sequel(const json_t *job, const json_t *end)
+next_step_text(const json_t *job, const json_t *end)
 {
     bool is_refused = mu_field_is(end, "how", "refused");
 
@@ -120,7 +120,7 @@ mu_job_text_end(struct mu_tool *tool, const json_t *job, const json_t *end)
         how = "stopped";
     }
     return mu_text_make(&tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
-                        mu_field_is_true(end, "final") ? "" : sequel(job, end));
+                        mu_field_is_true(end, "final") ? "" : next_step_text(job, end));
 }
 
 const char *

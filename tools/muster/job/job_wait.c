@@ -10,7 +10,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_text.h"
 
 enum {
@@ -32,7 +32,7 @@ pause_ms(int64_t span_ms)
 /* Sends 'request' and prints nothing. Returns 0 with a new reference to the result, or the
  * negative errno of the connection or of the refusal; a missing socket is -ECONNREFUSED. */
 static int
-ask_quietly(const json_t *request, int64_t timeout_ms, json_t **ret_result)
+request_quietly(const json_t *request, int64_t timeout_ms, json_t **ret_result)
 {
     struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
@@ -51,60 +51,60 @@ ask_quietly(const json_t *request, int64_t timeout_ms, json_t **ret_result)
 }
 
 static bool
-is_daemon_away(int error)
+is_daemon_unavailable(int error)
 {
     return error == -ECONNRESET || error == -EPIPE || error == -ECONNREFUSED ||
            error == -EAGAIN;
 }
 
 static int64_t
-least(int64_t a, int64_t b)
+minimum(int64_t a, int64_t b)
 {
     return a < b ? a : b;
 }
 
 /* The time for one request: not much more than is left, but enough for a healthy daemon. */
 static int64_t
-answer_ms(const struct mu_job_patience *patience)
+answer_ms(const struct mu_job_wait_limit *wait_limit)
 {
-    int64_t left_ms = patience->until_ms - mu_tool_now_ms();
+    int64_t left_ms = wait_limit->until_ms - mu_tool_now_ms();
 
-    return left_ms < RESTART_MS ? RESTART_MS : least(left_ms, ANSWER_MS);
+    return left_ms < RESTART_MS ? RESTART_MS : minimum(left_ms, ANSWER_MS);
 }
 
 /* A daemon that starts has no socket at first, which may last RESTART_MS, and then is not ready.
  * Any other failure is repeated once, to report it as all commands do. */
 int
-mu_job_wait_ask(struct mu_tool *tool, struct mu_job_patience *patience, json_t *request,
+mu_job_wait_ask(struct mu_tool *tool, struct mu_job_wait_limit *wait_limit, json_t *request,
                 struct mu_client_answer *answer)
 {
-    bool is_newly_away = patience->has_answered; /* The request may have waited long before. */
+    bool is_newly_away = wait_limit->has_answered; /* The request may have waited long before. */
     int64_t give_up_ms = 0;
     int error;
     int code;
 
-    while (is_daemon_away(error = ask_quietly(request, answer_ms(patience), &answer->result))) {
+    while (is_daemon_unavailable(error = request_quietly(request, answer_ms(wait_limit), &answer->result))) {
         give_up_ms = is_newly_away || error == -EAGAIN ? mu_tool_now_ms() + RESTART_MS : give_up_ms;
         is_newly_away = false;
-        if (mu_tool_now_ms() >= least(give_up_ms, patience->until_ms)) {
+        if (mu_tool_now_ms() >= minimum(give_up_ms, wait_limit->until_ms)) {
             break;
         }
         pause_ms(RECONNECT_MS);
     }
-    patience->has_answered |= !is_daemon_away(error);
+    wait_limit->has_answered |= !is_daemon_unavailable(error);
     if (error == -ETIMEDOUT && answer->takes_refusal) {
         json_decref(request);
         answer->error = error;
         answer->text = "timed out waiting for an answer from the cluster; run \"muster status\"";
         return MU_TOOL_FAILED;
     }
-    code = error ? mu_client_call(tool, json_incref(request), answer_ms(patience), answer)
+    code = error ? mu_client_call(tool, json_incref(request), answer_ms(wait_limit), answer)
                  : MU_TOOL_OK;
     json_decref(request);
     return code;
 }
 
-/* Returns the exit status of a finished job; see job_look.h. Warns unless it is 0. */
+/* Returns the exit status of a finished job; see job_query.h. Warns unless it is 0. */
 static int
 status_report(struct mu_tool *tool, const json_t *job)
 {
@@ -135,7 +135,7 @@ status_derive(json_t *job)
 
     json_array_foreach(json_object_get(job, "ends"), i, end)
     {
-        enum mu_job_how how = mu_field_is(end, "how", "exited")      ? MU_JOB_EXITED
+        enum mu_job_end_cause how = mu_field_is(end, "how", "exited")      ? MU_JOB_EXITED
                               : mu_field_is(end, "how", "signalled") ? MU_JOB_SIGNALLED
                               : mu_field_is(end, "how", "late")      ? MU_JOB_LATE
                                                                      : MU_JOB_LOST;
@@ -153,19 +153,19 @@ status_derive(json_t *job)
 /* Blocks until the job has finished, the time is over, or the daemon cannot notify us. Returns
  * whether the job has succeeded. The daemon does nothing for this while the job runs. */
 static bool
-await_success(uint64_t id, struct mu_job_patience *patience)
+await_success(uint64_t id, struct mu_job_wait_limit *wait_limit)
 {
-    json_auto_t *request = mu_job_look_request("job-wait", id);
+    json_auto_t *request = mu_job_query_request("job-wait", id);
     int64_t poll_ms = POLL_FIRST_MS;
     json_auto_t *result = NULL;
 
-    for (int64_t left_ms; (left_ms = patience->until_ms - mu_tool_now_ms()) > 0;) {
-        int error = ask_quietly(request, least(left_ms, ANSWER_MS), &result);
+    for (int64_t left_ms; (left_ms = wait_limit->until_ms - mu_tool_now_ms()) > 0;) {
+        int error = request_quietly(request, minimum(left_ms, ANSWER_MS), &result);
 
-        patience->has_answered |= error != -ECONNREFUSED;
+        wait_limit->has_answered |= error != -ECONNREFUSED;
         if (error == -EBUSY) {
-            pause_ms(least(poll_ms, left_ms));
-            poll_ms = least(2 * poll_ms, POLL_LAST_MS);
+            pause_ms(minimum(poll_ms, left_ms));
+            poll_ms = minimum(2 * poll_ms, POLL_LAST_MS);
         } else if (error != -ETIMEDOUT) {
             break;
         }
@@ -175,12 +175,12 @@ await_success(uint64_t id, struct mu_job_patience *patience)
 
 /* Waits for one job; '*ret_status' is its exit status. */
 static int
-wait_for(struct mu_tool *tool, uint64_t id, struct mu_job_patience *patience, int *ret_status)
+wait_for(struct mu_tool *tool, uint64_t id, struct mu_job_wait_limit *wait_limit, int *ret_status)
 {
-    for (int64_t poll_ms = POLL_FIRST_MS; !await_success(id, patience);
-         poll_ms = least(2 * poll_ms, POLL_LAST_MS)) {
+    for (int64_t poll_ms = POLL_FIRST_MS; !await_success(id, wait_limit);
+         poll_ms = minimum(2 * poll_ms, POLL_LAST_MS)) {
         struct mu_client_answer answer = {0};
-        int code = mu_job_wait_ask(tool, patience, mu_job_look_request("jobs", id), &answer);
+        int code = mu_job_wait_ask(tool, wait_limit, mu_job_query_request("jobs", id), &answer);
         json_t *job = json_array_get(json_object_get(answer.result, "jobs"), 0);
         bool has_ended = mu_field_is(job, "state", "ended");
 
@@ -192,7 +192,7 @@ wait_for(struct mu_tool *tool, uint64_t id, struct mu_job_patience *patience, in
         if (code || has_ended) {
             return code;
         }
-        if (mu_tool_now_ms() >= patience->until_ms) {
+        if (mu_tool_now_ms() >= wait_limit->until_ms) {
             return mu_tool_fail(tool,
                                 "timed out waiting for job %llu to "
                                 "finish; run \"muster job show %llu\"",
@@ -204,16 +204,16 @@ wait_for(struct mu_tool *tool, uint64_t id, struct mu_job_patience *patience, in
 }
 
 int
-mu_job_look_wait(struct mu_tool *tool, const uint64_t *ids, size_t ids_count)
+mu_job_query_wait(struct mu_tool *tool, const uint64_t *ids, size_t ids_count)
 {
-    struct mu_job_patience patience = {
+    struct mu_job_wait_limit wait_limit = {
         .until_ms = tool->timeout_ms >= 0 ? mu_tool_now_ms() + tool->timeout_ms : INT64_MAX};
     int first = MU_TOOL_OK;
 
     (void)fflush(stdout); /* An ID that was printed must survive an interrupt. */
     for (size_t i = 0; i < ids_count; i++) {
         int status = MU_TOOL_OK;
-        int code = wait_for(tool, ids[i], &patience, &status);
+        int code = wait_for(tool, ids[i], &wait_limit, &status);
 
         if (code) {
             return code;
@@ -232,10 +232,10 @@ mu_muster_job_wait(struct mu_tool *tool, int argc, char **argv)
         return mu_error_missing(tool, "JOB");
     }
     for (int i = 0; i < argc; i++) {
-        if (!mu_job_look_id(argv[i], &ids[i], NULL)) {
+        if (!mu_job_query_parse_id(argv[i], &ids[i], NULL)) {
             return mu_error_invalid(tool, argv[i], "JOB", "a job ID");
         }
     }
     return tool->file ? mu_error_needs_cluster(tool)
-                      : mu_job_look_wait(tool, ids, (size_t)argc);
+                      : mu_job_query_wait(tool, ids, (size_t)argc);
 }

@@ -64,7 +64,7 @@ quotes_strip(char *text)
 }
 
 static bool
-is_about_mail(const char *name)
+is_mail_variable(const char *name)
 {
     return strcmp(name, "MAILTO") == 0 || strcmp(name, "MAILFROM") == 0 ||
            strcmp(name, "CONTENT_TYPE") == 0 || strcmp(name, "CONTENT_TRANSFER_ENCODING") == 0;
@@ -88,7 +88,7 @@ variable_read(struct crontab *crontab, const struct mu_import_line *line, char *
         return;
     }
     value = quotes_strip(mu_import_trim(equals + 1));
-    if (is_about_mail(name)) {
+    if (is_mail_variable(name)) {
         if (value[0]) {
             mu_import_omit(import, line,
                            "%s=%s is not imported: output is kept for \"muster job output\", "

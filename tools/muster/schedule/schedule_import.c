@@ -86,7 +86,7 @@ mu_import_set(struct mu_import *import, mu_import_pairs *pairs, const char *name
 
 /* Returns "FILE:LINE" in a form that is safe in a comment. */
 static const char *
-place_of(struct mu_arena *arena, const struct mu_import_line *line)
+source_position(struct mu_arena *arena, const struct mu_import_line *line)
 {
     const char *path =
         strcmp(line->path, "-") == 0 ? "stdin" : mu_text_clean(arena, line->path, MU_TEXT_LINE);
@@ -98,7 +98,7 @@ void
 mu_import_omit(struct mu_import *import, const struct mu_import_line *line, const char *format, ...)
 {
     struct mu_arena *arena = &import->tool->arena;
-    const char *place = place_of(arena, line);
+    const char *place = source_position(arena, line);
     const char *text;
     va_list args;
 
@@ -243,11 +243,11 @@ mu_import_add(struct mu_import *import, const struct mu_import_line *line,
         return;
     }
     if (mu_calendar_has_long_step(&schedule.due.calendar)) {
-        mu_tool_warn(import->tool, "%s: \"%s\" %s", place_of(arena, line), schedule.when,
+        mu_tool_warn(import->tool, "%s: \"%s\" %s", source_position(arena, line), schedule.when,
                      MU_CALENDAR_LONG_STEP);
     }
     id = id_make(import, entry->name);
-    mu_text_buffer_add(&import->text, "# From %s\n", place_of(arena, line));
+    mu_text_buffer_add(&import->text, "# From %s\n", source_position(arena, line));
     primitive_print(import, id, entry->description, &params);
     values = json_object();
     for (size_t i = 0; i < params.count; i++) {
@@ -255,7 +255,7 @@ mu_import_add(struct mu_import *import, const struct mu_import_line *line,
     }
     (void)json_array_append_new(import->schedules,
                                 json_pack("{s:s, s:s, s:o}", "name", id, "source",
-                                          place_of(arena, line), "parameters", values));
+                                          source_position(arena, line), "parameters", values));
 }
 
 static bool

@@ -183,7 +183,7 @@ time_text(struct mu_tool *tool, const json_t *object, const char *name, bool is_
     if (is_age) {
         return mu_schedule_span_text(tool, wall_ms);
     }
-    mu_zone_here(wall_ms, &zone);
+    mu_zone_read_local(wall_ms, &zone);
     text = mu_schedule_time_text(tool, wall_ms / 1000, mu_zone_offset_s(&zone, wall_ms / 1000));
     return mu_text_make(&tool->arena, "%.*s", wall_ms % 60000 ? 19 : 16, text + strlen("Sun "));
 }

@@ -15,7 +15,7 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_look.h"
+#include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_preview.h"
 #include "tools/muster/schedule/schedule.h"
 
@@ -169,7 +169,7 @@ requests_submit(struct mu_tool *tool, const json_t *requests)
             mu_output_format("%llu\n", (unsigned long long)ids[i]);
         }
     }
-    return code || !tool->is_waiting ? code : mu_job_look_wait(tool, ids, count);
+    return code || !tool->is_waiting ? code : mu_job_query_wait(tool, ids, count);
 }
 
 /* Finds the schedule and the node that "NAME", "NAME@NODE" and --node specify. */

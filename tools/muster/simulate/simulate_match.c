@@ -21,7 +21,7 @@ is_anonymous(const struct mu_snapshot *snapshot, const struct mu_plan_instance *
 }
 
 static bool
-is_like(const struct mu_plan_instance *one, const struct mu_plan_instance *other,
+instances_match(const struct mu_plan_instance *one, const struct mu_plan_instance *other,
         enum likeness likeness)
 {
     if (one->config != other->config) {
@@ -40,7 +40,7 @@ match_take(const struct mu_plan_instance *one, const struct mu_plan *last,
            enum likeness likeness, bool *is_taken)
 {
     for (uint32_t i = 0; i < last->instances_count; i++) {
-        if (!is_taken[i] && is_like(one, &last->instances[i], likeness)) {
+        if (!is_taken[i] && instances_match(one, &last->instances[i], likeness)) {
             is_taken[i] = true;
             return i;
         }

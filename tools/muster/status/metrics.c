@@ -138,7 +138,7 @@ add_node(struct metrics *metrics, const struct mu_classic *classic, uint32_t nod
 }
 
 static const char *
-lower(const char *word, char *buffer, size_t size)
+to_lowercase(const char *word, char *buffer, size_t size)
 {
     mu_text_format(buffer, size, "%s", word);
     for (char *at = buffer; *at; at++) {
@@ -151,7 +151,7 @@ lower(const char *word, char *buffer, size_t size)
 
 /* The group or clone that an item is in, or null. */
 static const struct mu_tree_item *
-around(const struct mu_tree_item *item, enum mu_resource_kind kind)
+ancestor_find(const struct mu_tree_item *item, enum mu_resource_kind kind)
 {
     item = item->parent;
     while (item && item->kind != kind) {
@@ -163,10 +163,10 @@ around(const struct mu_tree_item *item, enum mu_resource_kind kind)
 /* Whether an instance before the one in 'row' is the same to monitoring: the same clone's,
  * and running nowhere, too. */
 static bool
-is_told(const struct mu_tree *tree, size_t row)
+is_duplicate_instance(const struct mu_tree *tree, size_t row)
 {
     const struct mu_tree_item *item = tree->rows.items[row];
-    const struct mu_tree_item *clone = around(item, MU_RESOURCE_CLONE);
+    const struct mu_tree_item *clone = ancestor_find(item, MU_RESOURCE_CLONE);
 
     while (clone && tree->rows.items[--row] != clone) {
         const struct mu_tree_item *one = tree->rows.items[row];
@@ -220,8 +220,8 @@ static void
 add_resource(struct metrics *metrics, const struct mu_classic *classic,
              const struct mu_tree_item *item)
 {
-    const struct mu_tree_item *group = around(item, MU_RESOURCE_GROUP);
-    const struct mu_tree_item *clone = around(item, MU_RESOURCE_CLONE);
+    const struct mu_tree_item *group = ancestor_find(item, MU_RESOURCE_GROUP);
+    const struct mu_tree_item *clone = ancestor_find(item, MU_RESOURCE_CLONE);
     const char *pending = mu_classic_words_pending(item->pending);
     const struct {
         const char *status;
@@ -233,7 +233,7 @@ add_resource(struct metrics *metrics, const struct mu_classic *classic,
                   {"failure_ignored", mu_classic_is_failure_ignored(classic, item)}};
     char role[32];
 
-    (void)lower(pending && strcmp(pending, "Monitoring") != 0 ? pending
+    (void)to_lowercase(pending && strcmp(pending, "Monitoring") != 0 ? pending
                                                               : mu_names_role(item->role),
                 role, sizeof(role));
     for (uint32_t node = 0; node == 0 || node < item->nodes_count; node++) {
@@ -263,7 +263,7 @@ add_resources(struct metrics *metrics, const struct mu_classic *classic)
         if (!item->parent && item->is_removed && !mu_classic_is_active(item, false)) {
             i += item->rows_count;
         } else if (item->kind == MU_RESOURCE_PRIMITIVE &&
-                   (item->nodes_count > 0 || !is_told(tree, i))) {
+                   (item->nodes_count > 0 || !is_duplicate_instance(tree, i))) {
             add_resource(metrics, classic, item);
         }
     }
@@ -354,7 +354,7 @@ add_locations(struct metrics *metrics, const struct mu_config *config)
         const char *const *labels = MU_METRIC_LABELS(
             "constraint", one->id, "node", one->node, "resource",
             one->resource == MU_CONFIG_NONE ? "" : config->resources[one->resource].id, "role",
-            has_role ? lower(mu_names_role(one->role), role, sizeof(role)) : "");
+            has_role ? to_lowercase(mu_names_role(one->role), role, sizeof(role)) : "");
 
         if (one->node) {
             add(metrics, LOCATION_CONSTRAINTS, labels, one->score);

@@ -304,7 +304,7 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
 }
 
 static bool
-write_shift(struct answer *answer, const struct mu_shifts *shifts,
+write_shift(struct answer *answer, const struct mu_rebalances *shifts,
             const char *id, const char *event, json_t *object)
 {
     for (uint32_t i = 0; i < shifts->count; i++) {
@@ -335,7 +335,7 @@ static void
 write_cost(struct answer *answer, const char *id, json_t *object)
 {
     struct mu_arena *arena = &answer->tool->arena;
-    const struct mu_shifts now =
+    const struct mu_rebalances now =
         mu_rebalance_list(arena, answer->snapshot, answer->plan);
     const struct mu_audit *audit;
 

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "crm/contradiction_check.h"
+
+#include <stdlib.h>
+
+#include "base/index.h"
+#include "base/limits.h"
+#include "base/text.h"
+
+static bool
+is_mandatory_colocation(const struct mu_config_colocation *one)
+{
+    return one->dependent != MU_CONFIG_NONE && one->primary != MU_CONFIG_NONE &&
+           one->dependent_role == MU_ROLE_UNKNOWN &&
+           one->primary_role == MU_ROLE_UNKNOWN && !one->node_attribute &&
+           abs(one->score) >= MU_SCORE_INFINITY;
+}
+
+/* Whoever depends on whom: they are on one node, or they are not. */
+static void
+colocations_check(const struct mu_config *config, struct mu_report *report)
+{
+    struct mu_index pairs;
+
+    mu_index_init(&pairs, report->arena);
+    for (uint32_t i = 0; i < config->colocations_count; i++) {
+        const struct mu_config_colocation *one = &config->colocations[i];
+        const struct mu_config_colocation *other;
+        bool is_turned = one->dependent > one->primary;
+        const char *key;
+
+        if (!is_mandatory_colocation(one)) {
+            continue;
+        }
+        key = mu_text_make(report->arena, "%u %u",
+                           is_turned ? one->primary : one->dependent,
+                           is_turned ? one->dependent : one->primary);
+        if (mu_index_add(&pairs, key, i)) {
+            continue;
+        }
+        other = &config->colocations[mu_index_find(&pairs, key)];
+        if ((other->score > 0) != (one->score > 0)) {
+            mu_report_warning(
+                report, NULL, one->id,
+                "constraints \"%.80s\" and \"%.80s\" conflict: one keeps "
+                "\"%.80s\" and \"%.80s\" on the same node, the other keeps "
+                "them apart; remove one of the constraints",
+                other->id, one->id, config->resources[one->dependent].id,
+                config->resources[one->primary].id);
+        }
+    }
+}
+
+static bool
+is_mandatory_order(const struct mu_config_order *one)
+{
+    return one->first != MU_CONFIG_NONE && one->then != MU_CONFIG_NONE &&
+           one->kind == MU_ORDER_MANDATORY && !one->first_action &&
+           !one->then_action;
+}
+
+static void
+orders_check(const struct mu_config *config, struct mu_report *report)
+{
+    struct mu_index pairs;
+
+    mu_index_init(&pairs, report->arena);
+    for (uint32_t i = 0; i < config->orders_count; i++) {
+        const struct mu_config_order *one = &config->orders[i];
+        uint32_t other;
+
+        if (!is_mandatory_order(one)) {
+            continue;
+        }
+        (void)mu_index_add(
+            &pairs, mu_text_make(report->arena, "%u %u", one->first, one->then),
+            i);
+        other = mu_index_find(&pairs, mu_text_make(report->arena, "%u %u",
+                                                   one->then, one->first));
+        if (other != MU_INDEX_NONE) {
+            mu_report_warning(report, NULL, one->id,
+                              "constraints \"%.80s\" and \"%.80s\" conflict: "
+                              "\"%.80s\" and \"%.80s\" would wait for each "
+                              "other; remove one of the constraints",
+                              config->orders[other].id, one->id,
+                              config->resources[one->first].id,
+                              config->resources[one->then].id);
+        }
+    }
+}
+
+void
+mu_contradiction_check(const struct mu_config *config, struct mu_report *report)
+{
+    colocations_check(config, report);
+    orders_check(config, report);
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_ACL_SUMMARY_H
+#define MU_MODEL_ACL_SUMMARY_H
+
+/* Acl tell: who may see and change what, in words that a person reads?
+ *
+ * It asks model/acl.h, which decides, and names the elements where the answer is another
+ * than around them. */
+
+#include "base/arena.h"
+#include "model/acl.h"
+
+struct mu_acl_line {
+    const char *who;
+    const char *text;
+    const char *root; /* Why this is effectively root, or null. */
+    bool can_write;   /* The roles permit some change. */
+};
+
+struct mu_acl_lines {
+    const struct mu_acl_line *items;
+    uint32_t count;
+};
+
+/* Returns a user who has only the roles of 'holder', an acl_target or acl_group. False
+ * for other elements. */
+bool mu_acl_summary_make_user(const struct mu_doc_element *holder, struct mu_acl_user *ret_user);
+
+/* Returns a line for each user and group that 'cib' speaks of, on 'arena'; none when it
+ * limits nobody and speaks of nobody. */
+struct mu_acl_lines mu_acl_summary_make(struct mu_arena *arena, const struct mu_doc *cib);
+
+/* An account as the name service knows it. */
+struct mu_acl_account {
+    struct mu_acl_user user;
+    bool may_read;   /* Its groups let it use the daemon. */
+    bool may_change; /* They also let it ask for changes. */
+};
+
+struct mu_acl_accounts {
+    const struct mu_acl_account *items;
+    size_t count;
+};
+
+/* The same with the roles and the rights that users have through their groups. 'accounts'
+ * has the existing users that 'cib' names, and the members of the daemon's groups. */
+struct mu_acl_lines mu_acl_summary_with_accounts(struct mu_arena *arena, const struct mu_doc *cib,
+                                         const struct mu_acl_accounts *accounts);
+
+#endif /* MU_MODEL_ACL_SUMMARY_H */

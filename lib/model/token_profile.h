@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_TOKEN_PROFILE_H
+#define MU_MODEL_TOKEN_PROFILE_H
+
+/* Pace: how soon does Corosync call a silent node lost?
+ *
+ * Operators choose a word: fast, normal or patient. Corosync wants a token
+ * timeout, which grows by a step for each node above two; a node is lost when
+ * the token did not come for that time and the others have then agreed, which
+ * takes 1.2 times as long. The timeout is never shorter than the network
+ * allows: a token that is only late costs a node. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct mu_token_profile {
+    const char *name;  /* As chosen; null: nobody has said. */
+    uint32_t token_ms; /* 0: not set. */
+    uint32_t step_ms;  /* Corosync's token_coefficient. */
+};
+
+enum {
+    MU_TOKEN_PROFILE_TOKEN_MS = 3000, /* What Corosync takes when nothing is set. */
+    MU_TOKEN_PROFILE_STEP_MS = 650,
+    /* With a quorum device Corosync holds a new ring back until qnetd has given
+     * up the lost node: up to 1.5 heartbeats of 8 s. */
+    MU_TOKEN_PROFILE_DEVICE_MS = 12000,
+};
+
+/* Sets '*ret_pace' for the word 'name' in a network with this round trip; 0 us:
+ * not measured. False: there is no such word. */
+bool mu_token_profile_choose(const char *name, uint32_t round_trip_us,
+                    struct mu_token_profile *ret_pace);
+
+/* Returns the shortest token timeout that such a network allows. */
+uint32_t mu_token_profile_min_ms(uint32_t round_trip_us);
+
+/* Returns the token timeout with that many nodes. */
+uint32_t mu_token_profile_token_ms(const struct mu_token_profile *profile, uint32_t nodes_count);
+
+/* Returns after how long a lost node is known, with that many nodes. */
+uint32_t mu_token_profile_lost_ms(const struct mu_token_profile *profile, uint32_t nodes_count);
+
+/* The same at most, in a cluster with a quorum device. */
+uint32_t mu_token_profile_device_lost_ms(const struct mu_token_profile *profile,
+                                uint32_t nodes_count);
+
+#endif /* MU_MODEL_TOKEN_PROFILE_H */
