@@ -210,7 +210,7 @@ lock_take(const char *path)
     return fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0;
 }
 
-/* Becomes the process that waits; a byte on 'ready' tells that it has the lock. */
+/* Runs the timer process. A byte on 'ready' signals that it holds the lock. */
 static _Noreturn void
 timer_process_run(struct agent *agent, int ready)
 {

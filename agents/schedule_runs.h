@@ -4,7 +4,7 @@
 
 /* Schedule runs: finds and stops the runs of a schedule on this node, without the daemon.
  *
- * See daemon/job/job_run.h for the locks that tell which runs are alive. */
+ * See daemon/job/job_run.h for the locks that show which runs are alive. */
 
 #include <sys/types.h>
 

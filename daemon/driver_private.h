@@ -43,10 +43,10 @@ struct mu_driver {
     struct mu_notify notify;
     struct mu_watchdog watchdog;
     struct mu_guard_link *guard;
-    struct mu_loop_timer deadline; /* Of the core. */
+    struct mu_loop_timer deadline; /* The deadline of the core. */
     struct mu_loop_timer changed;  /* Subscribers are told. */
     struct mu_loop_timer job_check;
-    struct mu_loop_timer stand;    /* Alerts hear how things stand. */
+    struct mu_loop_timer stand;    /* Passes the cluster's health to the alerts. */
     struct mu_loop_timer work;     /* Requests wait in the queue. */
     struct mu_loop_timer trim;     /* The heap may be larger than needed. */
     struct mu_loop_timer again;    /* The nodelist has changed. */
@@ -58,7 +58,7 @@ struct mu_driver {
     struct mu_load_sampler *sampler;
     uint64_t next_request;       /* Number of the next request of a client. */
     struct mu_instant now;       /* Of the newest event. */
-    struct mu_zone zone;         /* Of this machine, */
+    struct mu_zone zone;         /* The zone of this machine, */
     struct mu_instant zone_due;  /* until it is looked at again. */
     uint32_t node_id;            /* Ours, since BOOT. */
     struct mu_digest map_digest; /* Of the nodelist that the core has. */
@@ -69,7 +69,7 @@ struct mu_driver {
     struct mu_ring_contest contest;
     int64_t round_ms; /* Corosync's token and consensus timeouts; 0: not known yet. */
     bool is_booted;
-    bool is_ring_missed; /* Events came before BOOT: join anew after it. */
+    bool is_ring_missed; /* Events came before BOOT: join again after it. */
     bool is_stepping;
     bool is_shutting_down;
     bool has_cluster_shutdown; /* The core has yet to get it. */

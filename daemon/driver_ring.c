@@ -25,7 +25,7 @@ enum {
                               the other, so that the state survives them. */
 };
 
-/* What of the map the core has been told. */
+/* Digests the part of the map that is passed to the core. */
 static struct mu_digest
 map_digest(const struct mu_ring_map *map)
 {
@@ -96,7 +96,7 @@ nodelist_event_send(struct mu_driver *driver, const struct mu_ring_map *map)
 static void
 map_change(struct mu_driver *driver, const struct mu_ring_map *map)
 {
-    uint32_t before = 0; /* Nodes that start anew before us. */
+    uint32_t before = 0; /* Nodes that restart before this one. */
 
     for (uint32_t i = 0; i < map->nodes_count; i++) {
         before += map->nodes[i].id < driver->node_id;
@@ -173,8 +173,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
     mu_text_format(driver->cluster_name, sizeof(driver->cluster_name), "%s",
                    map->cluster_name);
     if (!name) {
-        /* Names are how the configuration speaks of nodes: without one there
-         * is nothing we could do, and much that we could do wrong. */
+        /* The configuration identifies nodes by name, so it is unsafe to continue without one. */
         mu_log(MU_TRACE_ERROR,
                "this node (ID %u) is not in the nodelist of corosync.conf; add "
                "the node and its name to the nodelist and run "
@@ -197,7 +196,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         }
         return;
     }
-    /* Who we are is part of everything that the core has said so far. */
+    /* Every message that the core has sent contains the node's identity. */
     if (driver->node_id != node_id) {
         mu_log(MU_TRACE_ERROR,
                "Corosync changed this node's ID to %u from %u; restarting "
@@ -295,7 +294,7 @@ mu_driver_ring_open(struct mu_driver *driver, struct mu_errbuf *err)
     return 0;
 }
 
-/* Whether the nodes that the cluster speaks of are those of the map. */
+/* Returns whether the cluster's nodes match those of the map. */
 static bool
 is_nodelist_applied(const struct mu_driver *driver)
 {

@@ -60,7 +60,7 @@ struct event {
     int64_t at_ms;
     uint64_t number;
     enum event_type type;
-    uint32_t epoch; /* Of the process or the boot; filled in by world_post(). */
+    uint32_t epoch; /* The epoch of the process or the boot; filled in by world_post(). */
     struct machine *machine;
     void *data; /* On the world's arena. */
 };

@@ -44,7 +44,7 @@ interval_print(struct mu_arena *arena, const char *option)
     return 0;
 }
 
-/* Tells whether an option has somebody asked what he may do. */
+/* Returns whether an option has somebody asked what he may do. */
 static int
 asked_print(const char *option)
 {

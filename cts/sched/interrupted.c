@@ -51,7 +51,7 @@ line_cmp(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Tells whether 'action' probes the guest of the container that 'begun' starts. Such a probe is
+/* Returns whether 'action' probes the guest of the container that 'begun' starts. Such a probe is
  * planned only once the container counts as active. */
 static bool
 is_guest_probe(const struct inspection *inspection, const struct mu_action *action,
@@ -66,7 +66,7 @@ is_guest_probe(const struct inspection *inspection, const struct mu_action *acti
            inspection->snapshot->status->nodes[action->node].config_node == guest;
 }
 
-/* What 'plan' is still to do, once the action 'begun' of the first plan has begun. */
+/* What 'plan' is still to do, once the action 'begun' of the first plan has started. */
 static struct lines
 lines_make(const struct inspection *inspection, const struct mu_plan *plan, uint32_t begun)
 {
@@ -150,7 +150,7 @@ place_add(struct mu_text_buffer *text, const char *instances, const char *nodes)
                        (int)strcspn(nodes, " "), nodes);
 }
 
-/* What the plan is about to tell, of which nothing has begun but 'begun'. */
+/* What the plan is about to tell, of which nothing has started but 'begun'. */
 static void
 notices_make(const struct inspection *inspection, uint32_t begun, struct mu_status *status)
 {
@@ -202,7 +202,7 @@ notices_make(const struct inspection *inspection, uint32_t begun, struct mu_stat
     }
 }
 
-/* The cluster at the moment when 'begun' has been begun, and nothing else. */
+/* The cluster at the moment when 'begun' has been started, and nothing else. */
 static const struct mu_snapshot *
 begin(const struct inspection *inspection, uint32_t begun)
 {
@@ -333,7 +333,7 @@ step(const struct inspection *inspection, const bool *is_ready)
     return mu_inject_plan(inspection->arena, inspection->snapshot, part);
 }
 
-/* Tells whether what has begun changes where the rest goes: it takes up room, or
+/* Returns whether what has started changes where the rest goes: it takes up room, or
  * the number of an instance that means something. */
 static bool
 may_reconsider(const struct inspection *inspection)

@@ -4,7 +4,7 @@
 
 /* Interrupted: what if a plan is made again while the last one is carried out?
  *
- * Whatever has just been begun, the new plan knows it, and has besides just what
+ * Whatever has just been started, the new plan knows it, and has besides just what
  * was left of the one before: nothing is done twice, and nothing is forgotten. */
 
 #include "base/text.h"

@@ -33,7 +33,7 @@ bool mu_script_remote_act(struct mu_sim *sim, char *const *words, unsigned count
 /* Performs "machines". 'state' is that of any member, or null. */
 void mu_script_remote_show(const struct mu_sim *sim, const struct mu_state *state, FILE *out);
 
-/* Tells whether a line of the trace is about such a machine, and worth comparing. */
+/* Returns whether a line of the trace is about such a machine, and worth comparing. */
 bool mu_script_remote_is_shown(const char *text);
 
 #endif /* MU_SCRIPT_REMOTE_H */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What clients have heard of a change is true for good: one that was refused is
+/* What clients have heard of a change is true permanently: one that was refused is
  * never in force, on no node; one of which nobody has heard the end may be in
  * force or not, but once a quorate cluster has gone on without it, it does not
  * come back. (That none is lost which was acknowledged: see check_state.c.) */

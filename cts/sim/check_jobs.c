@@ -3,9 +3,9 @@
  *
  * J1  No part is alive twice: none begins before its last run has ended, or its node
  *     is dead.
- * J2  A submission that was acknowledged is there for good, and answered once.
+ * J2  A submission that was acknowledged is there permanently, and answered once.
  * J3  A part has one outcome; it never changes, and in the end it has one.
- * J4  A part that may be begun once is; a due time leads to one job at most.
+ * J4  A part that may be started once is; a due time leads to one job at most.
  * J5  Services are planned as if there were no jobs.
  * J6  A run that is bound to a resource is asked to stop before that resource is.
  * J7  A job starts only after the outcome that it depends on.

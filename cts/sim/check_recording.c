@@ -16,7 +16,7 @@ enum { TAPES_COUNT = 32, SEGMENT_STEPS = 1500, FLUSH_MS = 5000 };
 
 struct tape {
     struct mu_recorder recorder; /* Without a core, the slot is free. */
-    struct mu_arena arena;       /* Of one segment. */
+    struct mu_arena arena;       /* The arena of one segment. */
     struct mu_player *player;
     struct mu_writer entries;
     int64_t flushed_ms;

@@ -100,7 +100,7 @@ mu_check_repeats_plan(struct mu_sim *sim, uint32_t node,
 {
     struct mu_check_plans *plans = &sim->checks.plans;
 
-    /* Another epoch may be that of another state, which counts anew; who wakes
+    /* Another epoch may be that of another state, which counts again; who wakes
      * up sees in a moment what the others have taken long for. */
     if (plans->epoch != state->epoch) {
         *plans = (struct mu_check_plans){.epoch = state->epoch,

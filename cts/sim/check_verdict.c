@@ -2,7 +2,7 @@
 /* Invariant V1: a failure that the verdict calls tolerated is recovered from.
  *
  * A cluster that is well may first lose its quorum device, its fencing or a
- * state disk. Then nodes crash for good, for as long as the verdict allows it,
+ * state disk. Then nodes crash permanently, for as long as the verdict allows it,
  * without an administrator. */
 
 #include <inttypes.h>

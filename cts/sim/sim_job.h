@@ -29,7 +29,7 @@ struct mu_sim_job { /* A submission, or a word about one. */
     bool is_word;
     enum mu_job_control word;
     uint64_t about;  /* Id of the job, for a word. */
-    char name[16];   /* Of the submission: unique, unless it is repeated. */
+    char name[16];   /* The name of the submission: unique, unless it is repeated. */
     char series[16]; /* Empty: no schedule. */
     int64_t due_ms;
     bool is_once;

@@ -6,7 +6,7 @@
  *
  * The cluster has no fence device, a broken one or a working one, and the guards have faults
  * of their own. With node-loss, every node must be armed after the faults. Then one loses power
- * for good: its resources must be recovered, and no other node may be reset (G2).
+ * permanently: its resources must be recovered, and no other node may be reset (G2).
  *
  * Invariant (G1): when a guard reports a proof, the target has been off or empty since the
  * request. The exception is a majority that boots without reaching a forced node, which is unarmed
@@ -42,7 +42,7 @@ struct mu_sim_lease_request {
 struct mu_sim_lease {
     struct mu_sim_lease_request requests[MU_SIM_NODES_MAX + 1][MU_SIM_NODES_MAX + 1];
     uint64_t proofs_count;
-    uint32_t victim;       /* Has lost power for good; or 0. */
+    uint32_t victim;       /* Has lost power permanently; or 0. */
     uint64_t resets_count; /* Of all nodes until then. */
 };
 
@@ -72,7 +72,7 @@ void mu_sim_lease_note_proof(struct mu_sim *sim, uint32_t node, uint64_t op_id);
  * know that it holds work (G3). */
 void mu_sim_lease_check_launch(struct mu_sim *sim, uint32_t node, uint32_t resource);
 
-/* Tells whether the active daemon of 'node' has yet to report that it is armed. */
+/* Returns whether the active daemon of 'node' has yet to report that it is armed. */
 bool mu_sim_lease_is_arming(struct mu_sim *sim, uint32_t node);
 
 /* All is well. Returns false if the drill is over. */

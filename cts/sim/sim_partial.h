@@ -78,7 +78,7 @@ enum mu_sim_presence {
 enum mu_sim_presence mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
                                          const struct mu_exec_request *effect);
 
-/* Tells whether 'resource' is one of these. */
+/* Returns whether 'resource' is one of these. */
 bool mu_sim_partial_has(const struct mu_sim *sim, const char *resource);
 
 /* 'node' has stepped: no stop is on record as failed for want of an agent. */

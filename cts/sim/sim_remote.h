@@ -95,7 +95,7 @@ struct mu_sim_machine {
 enum mu_sim_remote_stage {
     MU_SIM_REMOTE_STAGE_FAULTS,
     MU_SIM_REMOTE_STAGE_TAKEOVER, /* The busiest executor has failed. */
-    MU_SIM_REMOTE_STAGE_LOSS,     /* A remote node has lost power for good. */
+    MU_SIM_REMOTE_STAGE_LOSS,     /* A remote node has lost power permanently. */
 };
 
 struct mu_sim_remotes {
@@ -131,7 +131,7 @@ uint32_t mu_sim_remote_find_machine(const struct mu_sim *sim, const char *name);
 uint32_t mu_sim_remote_find_service(const struct mu_sim *sim, const char *name);
 /* Parts of the next version of the configuration. */
 void mu_sim_remote_change(struct mu_sim *sim);
-/* Tells whether 'wishes' leave a service out, as a part of a guest or bundle that is dropped. */
+/* Returns whether 'wishes' leave a service out, as a part of a guest or bundle that is dropped. */
 bool mu_sim_remote_is_dropped(const struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes,
                               uint32_t service);
 void mu_sim_remote_write_nodes(struct mu_sim *sim, struct mu_text_buffer *text);
@@ -167,7 +167,7 @@ bool mu_sim_remote_exec(struct mu_sim *sim, uint32_t machine,
 void mu_sim_remote_kill(struct mu_sim *sim, uint32_t machine, uint64_t exec_id);
 /* The daemon has ended: what waits is dropped, and what runs goes on. */
 void mu_sim_remote_orphan(struct mu_sim *sim, uint32_t machine);
-/* Appends what an earlier daemon had begun to migrate from 'machine' to a list. */
+/* Appends what an earlier daemon had started to migrate from 'machine' to a list. */
 void mu_sim_remote_moved(struct mu_sim *sim, uint32_t machine, const char *const **moved,
                          uint32_t *count);
 

@@ -141,7 +141,7 @@ static const struct part scenes[][PARTS_MAX] = {
         {MU_SIM_FAULT_KILL_AGAIN, C, 300, 1000, 12000, 0, 0},
         {MU_SIM_FAULT_CHANGE, C, 600, 1000, 15000, 0, 0},
     },
-    /* Live moves go wrong while a node is emptied, and when it is back. */
+    /* Live migrations go wrong while a node is emptied, and when it is back. */
     {
         {MU_SIM_FAULT_MIGRATION, A, 1000, 0, 500, 3000, 25000},
         {MU_SIM_FAULT_MIGRATION, B, 500, 0, 5000, 3000, 20000},

@@ -6,7 +6,7 @@
  *
  * Faults drawn one by one rarely meet: a disk that is full while another node
  * is off, a daemon that dies again before it has looked round. A scene is such a
- * meeting, with times and nodes drawn anew each time. Its parts are ordinary
+ * meeting, with times and nodes drawn again each time. Its parts are ordinary
  * faults, so a failing run is made shorter as always.
  *
  * Invariant: a scene has ended MU_SIM_SCENE_US after its beginning. */

@@ -55,7 +55,7 @@ bool mu_sim_survivor_advance(struct mu_sim *sim);
 /* Returns true from the loss of the nodes until all of them are back. */
 bool mu_sim_survivor_is_active(const struct mu_sim *sim);
 
-/* Tells whether the operator still waits for a change to be acknowledged. */
+/* Returns whether the operator still waits for a change to be acknowledged. */
 bool mu_sim_survivor_is_changing(const struct mu_sim *sim);
 
 #endif /* MU_SIM_SURVIVOR_H */

@@ -35,7 +35,7 @@ struct mu_sim_update {
     int64_t stage_us;
     uint32_t absent; /* The node that has been shut down; or 0. */
     uint32_t target;
-    uint64_t id;           /* Of the watched update. */
+    uint64_t id;           /* The id of the watched update. */
     uint32_t quorate_mask; /* The other nodes that had quorum before it, */
     uint32_t leased_mask;  /* and those that had a lease. */
 };

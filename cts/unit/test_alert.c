@@ -255,7 +255,7 @@ stand(const struct mu_alert_health *how)
     return book.runs_count - before;
 }
 
-/* People are told once, also when the daemon begins anew, and again when it happens
+/* People are told once, also when the daemon begins again, and again when it happens
  * again. */
 START_TEST(a_service_without_a_way_back_is_told)
 {

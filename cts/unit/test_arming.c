@@ -433,7 +433,7 @@ START_TEST(a_node_on_which_a_user_can_start_a_resource_is_not_empty)
 }
 END_TEST
 
-/* Tells whether the core has sent 'text' since the queue had 'first' events. */
+/* Returns whether the core has sent 'text' since the queue had 'first' events. */
 static bool
 has_sent(size_t first, const char *text)
 {

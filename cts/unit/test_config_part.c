@@ -21,7 +21,7 @@ enum {
 };
 
 static struct mu_arena scratch; /* Of one step. */
-static struct mu_arena arena;   /* Of the configuration in force. */
+static struct mu_arena arena;   /* The arena of the configuration in force. */
 static struct mu_arena whole_arena;
 
 static void

@@ -85,7 +85,7 @@ START_TEST(work_is_done)
     after = mu_inject_plan(&arena, snapshot, plan);
     after->is_quorate = false;
     plan = mu_sched_plan(&arena, after, MU_SCHED_IDLE);
-    ck_assert_uint_gt(plan->actions_count, 0); /* Both are stopped, for good. */
+    ck_assert_uint_gt(plan->actions_count, 0); /* Both are stopped, permanently. */
     ck_assert_ptr_null(plan->oscillating);
 }
 END_TEST

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Work that ends: each part has one outcome, whatever fails; what may not be begun
+/* Work that ends: each part has one outcome, whatever fails; what may not be started
  * twice is not; who waits is told why. */
 
 #include <check.h>
@@ -157,8 +157,8 @@ START_TEST(ends_once)
 }
 END_TEST
 
-/* Who cannot run it as it is meant has not begun it: others are tried, each once, and
- * what the last one says is the outcome. A retry asks all of them anew. */
+/* Who cannot run it as it is meant has not started it: others are tried, each once, and
+ * what the last one says is the outcome. A retry asks all of them again. */
 START_TEST(nodes_refuse)
 {
     struct mu_job once = job_of(2);
@@ -233,8 +233,8 @@ START_TEST(forgets_schedules)
 }
 END_TEST
 
-/* What a dead node ran is begun again, without counting as a failure; what may be
- * begun once only is lost. */
+/* What a dead node ran is started again, without counting as a failure; what may be
+ * started once only is lost. */
 START_TEST(node_dies)
 {
     struct mu_job once = job_of(1);

@@ -78,7 +78,7 @@ teardown(void)
 
 static const char *words[] = {"sh", "-c", NULL};
 
-/* An order to run 'script' as ourselves in the test's folder. */
+/* An order to run 'script' as ourselves in the test's directory. */
 static struct mu_job_order
 order_make(uint64_t number, const char *script)
 {
@@ -137,7 +137,7 @@ printed(uint64_t number)
     return text;
 }
 
-/* How many lines the file 'name' of the test's folder has. */
+/* How many lines the file 'name' of the test's directory has. */
 static int
 lines(const char *name)
 {
@@ -184,7 +184,7 @@ START_TEST(gives_nothing_of_the_daemon_away)
 {
     setenv("MUSTER_SECRET", "daemon", 1);
     run(1, "env | grep -c SECRET; ls /proc/self/fd | wc -l; umask");
-    ck_assert_str_eq(printed(1), "0\n4\n0022\n"); /* ls has opened the folder. */
+    ck_assert_str_eq(printed(1), "0\n4\n0022\n"); /* ls has opened the directory. */
 }
 END_TEST
 

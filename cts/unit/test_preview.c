@@ -385,7 +385,7 @@ START_TEST(configurations)
 }
 END_TEST
 
-/* The runs that have begun on the picture begin where it says. */
+/* The runs that have started on the picture begin where it says. */
 static void
 check_runs(const struct mu_jobs *foretold)
 {

@@ -55,7 +55,7 @@ START_TEST(agents_of_each_standard_are_understood)
 }
 END_TEST
 
-/* Since OCF 1.1 "reload" makes a service read its own files anew. */
+/* Since OCF 1.1 "reload" makes a service read its own files again. */
 START_TEST(others_restart)
 {
     const struct mu_reload none[] = {read_metadata("1.1", START OLD),

@@ -24,7 +24,7 @@ static MU_VEC(struct mu_event) events;
 enum { PEERS_COUNT = MU_REMOTES_PAUSE_COUNT_MIN + 1 };
 
 static struct peer {
-    uint64_t id; /* Of the open link, or 0. */
+    uint64_t id; /* The id of the open link, or 0. */
     uint64_t beats_count;
     uint64_t received_count;
     struct mu_link_beat grant; /* The newest. */
@@ -707,7 +707,7 @@ START_TEST(after_a_pause_each_node_is_tried_again_before_it_is_fenced)
     ck_assert(!is_paused());
     for (int i = 2; i < PEERS_COUNT; i++) {
         peers[i].is_cut_off = !do_others_return;
-        peers[i].id = 0; /* An attempt that has begun is not answered. */
+        peers[i].id = 0; /* An attempt that has started is not answered. */
     }
     pass(30000);
     for (int i = 0; i < PEERS_COUNT; i++) {

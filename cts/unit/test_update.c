@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Cluster updates and the admission of other procedures, on the real replica and planner. */
+/* Cluster updates and the admission of other procedures, on the real replica and scheduler. */
 
 #include <check.h>
 #include <errno.h>

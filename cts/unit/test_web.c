@@ -68,7 +68,7 @@ START_TEST(group_is_whole)
 }
 END_TEST
 
-/* Without quorum others may have begun to serve. */
+/* Without quorum others may have started to serve. */
 START_TEST(doubt_is_no)
 {
     ck_assert_int_eq(evaluate("beta", NULL, NULL), MU_WEB_READY_YES);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The test of the alerts: who asked for it hears of each recipient. */
+/* The alert test: the requesting client receives the result for each recipient. */
 
 #include <errno.h>
 
@@ -26,7 +26,7 @@ mu_api_alerts_start_test(struct mu_api *api, uint64_t client, const char *id,
                       "another alert test is in progress; try again later");
         return -EBUSY;
     }
-    /* What cannot even be started is told at once. */
+    /* A failure to start an agent is reported immediately. */
     test->client = client;
     test->results = json_array();
     count = api->host.alert_test(api->host.context, id, ++test->number);

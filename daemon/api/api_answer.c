@@ -170,7 +170,7 @@ answer_history(struct mu_api *api, const struct mu_api_call *call)
                                   mu_api_access_client(api, call->credentials).view));
 }
 
-/* What monitoring counts, and how many losses would cost a service. */
+/* Sends the monitoring counters and the number of node failures that would stop a service. */
 static void
 counts_send(struct mu_api *api, const struct mu_api_task *task)
 {
@@ -260,8 +260,8 @@ answer_revision(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
-/* The configuration alone needs no plan, and is another one each time it is asked for:
- * by those who change it. */
+/* The configuration alone needs no plan. Clients request it in order to change it, so it differs
+ * each time. */
 static void
 configuration_send(struct mu_api *api, uint64_t client, const struct mu_status_context *context)
 {
@@ -338,7 +338,7 @@ answer_timeline(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
-/* The one answer that is no JSON: see replica/state_dump.h. */
+/* The only response that is not JSON: see replica/state_dump.h. */
 static void
 answer_state(struct mu_api *api, const struct mu_api_call *call)
 {

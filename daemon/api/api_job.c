@@ -181,7 +181,7 @@ remote_submit(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
-/* A submission, or a word about a job. */
+/* Handles a submission or a control request. */
 void
 mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
 {

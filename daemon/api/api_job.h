@@ -2,11 +2,11 @@
 #ifndef MU_DAEMON_API_API_JOB_H
 #define MU_DAEMON_API_API_JOB_H
 
-/* Api job: what clients may ask about jobs.
+/* API job: handles the requests of clients about jobs.
  *
- * Who submits, and as whom a job runs, is what the kernel says of the client; only root
- * may name somebody else. Commands and outputs are for their owner and root; of an
- * environment nobody is told more than the names. */
+ * The submitter, and the user that a job runs as, come from the client's socket credentials; only
+ * root may specify another user. Only the owner and root may read commands and output. Of the
+ * environment, only the variable names are returned. */
 
 #include "daemon/api/api_private.h"
 

@@ -16,7 +16,7 @@ respond(struct mu_api *api, uint64_t client, json_t *answer)
         "{\"error\":{\"code\":-12,\"text\":\"cannot build the response\"}}";
     char *text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
 
-    /* Texts of agents that are no UTF-8 cannot be told in JSON. */
+    /* Agent output that is not UTF-8 cannot be encoded in JSON. */
     if (text) {
         mu_api_access_respond(api, client, text, strlen(text));
     } else {
@@ -54,8 +54,8 @@ mu_api_respond_text(struct mu_api *api, uint64_t client,
     }
 }
 
-/* Says what keeps this node from answering, and whether it is soon over: then
- * the client may ask again by itself. */
+/* Reports why this node cannot respond, and whether that is temporary, so that the client may
+ * retry. */
 void
 mu_api_respond_not_ready(struct mu_api *api, uint64_t client)
 {

@@ -4,7 +4,7 @@
 
 /* Carries the strings of a struct to another process of the same program.
  *
- * Invariant: in the copy of the struct, a pointer says only whether its string is present. */
+ * Invariant: in the copy of the struct, a pointer indicates only whether its string is present. */
 
 #include "base/text.h"
 

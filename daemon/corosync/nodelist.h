@@ -2,17 +2,16 @@
 #ifndef MU_DAEMON_COROSYNC_NODELIST_H
 #define MU_DAEMON_COROSYNC_NODELIST_H
 
-/* Nodelist: this machine's corosync.conf, when a node comes or goes.
+/* Nodelist: updates the local corosync.conf when a node is added or removed.
  *
- * An operator says it once, on any node; the daemons carry it to all in the
- * order that they share, and each changes its own file. Corosync is told by who
- * asked, when all have answered. */
+ * An administrator requests the change on any node. The daemons deliver it in total order, and each
+ * edits its own file. The requester reloads Corosync when all have replied. */
 
 #include <stdbool.h>
 
 #include "base/attr.h"
 
-/* What corosync.conf says was chosen, see model/token_profile.h; on the heap, or null. */
+/* Returns the token profile in corosync.conf (model/token_profile.h) on the heap, or null. */
 char *mu_nodelist_failover(void);
 
 /* Applies 'json', the argument of the query NODELIST, on the node 'name'. Returns the

@@ -19,11 +19,10 @@
 /* Everything else of the daemon waits as long. */
 enum { ANSWER_MS_MAX = 200 };
 
-/* Null: Corosync does not say. */
+/* Returns null if Corosync does not respond. */
 typedef json_t *question_function(uint32_t node_id);
 
-/* Corosync may stand still, and whoever asks it then waits until it goes on: a thread of
- * its own does. */
+/* Queries block while Corosync is stalled, so they run in a separate thread. */
 struct mu_ring_facts {
     struct mu_worker_item work;
     struct mu_worker *worker; /* While it is busy, it owns the answer. */
@@ -32,7 +31,7 @@ struct mu_ring_facts {
     json_t *answer;
 };
 
-/* What Corosync answers when it is asked for the members. */
+/* The result of a membership query. */
 struct members {
     votequorum_ring_id_t ring;
     uint32_t ids[MU_MEMBERS_COUNT_MAX];
@@ -63,7 +62,7 @@ on_members(votequorum_handle_t handle, uint64_t context, votequorum_ring_id_t ri
 static bool
 members_fetch(votequorum_handle_t handle, struct members *members)
 {
-    /* The answer is there before the first call returns. */
+    /* The callback runs before the first call returns. */
     return votequorum_context_set(handle, members) == CS_OK &&
            votequorum_trackstart(handle, 0, CS_TRACK_CURRENT) == CS_OK &&
            votequorum_dispatch(handle, CS_DISPATCH_ALL) == CS_OK && members->count > 0;
@@ -128,7 +127,7 @@ faults_find(const struct members *members, uint32_t node_id, bool faulty[CFG_MAX
     free(status);
 }
 
-/* Where the node stands in the nodelist; -1: nowhere. */
+/* Returns the node's index in the nodelist, or -1. */
 static int
 position_find(cmap_handle_t map, uint32_t node_id)
 {
@@ -250,7 +249,7 @@ linked_nodes_query(uint32_t node_id)
     return reach;
 }
 
-/* ---- Whoever may have to wait ------------------------------------------------------- */
+/* ---- Blocking queries --------------------------------------------------------------- */
 
 static void
 query_run(struct mu_worker_item *work)
@@ -265,7 +264,7 @@ static void
 query_start(struct mu_ring_facts *facts, question_function *question, uint32_t node_id)
 {
     if (mu_worker_wait(facts->worker, 0)) {
-        json_decref(facts->answer); /* It came too late for the last one who asked. */
+        json_decref(facts->answer); /* It arrived too late for the previous caller. */
         facts->answer = NULL;
         facts->question = question;
         facts->node_id = node_id;

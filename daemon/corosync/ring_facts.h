@@ -2,10 +2,9 @@
 #ifndef MU_DAEMON_COROSYNC_RING_FACTS_H
 #define MU_DAEMON_COROSYNC_RING_FACTS_H
 
-/* Ring facts: what does Corosync tell who asks?
+/* Ring facts: queries the local Corosync for votes, members and links.
  *
- * Asks Corosync on this machine for votes, members and links; it judges nothing but
- * this: a link is faulty when a member is not reached by it. */
+ * Its only evaluation is that a link is faulty if it does not reach a member. */
 
 #include <jansson.h>
 #include <stdint.h>

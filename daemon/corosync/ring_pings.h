@@ -2,13 +2,12 @@
 #ifndef MU_DAEMON_COROSYNC_RING_PINGS_H
 #define MU_DAEMON_COROSYNC_RING_PINGS_H
 
-/* Ring pings: does a node that has left the ring still answer on a link?
+/* Ring pings: detects whether a node that has left the ring still responds on a link.
  *
- * Kronosnet's link state alone does not tell. For some seconds after a link was
- * created or was down, its timeout is up to ten times as long, so it can look
- * up although the node is dead. The counters of pings and pongs tell during
- * that time. Nothing here waits for a ping, and without Kronosnet no node
- * answers. */
+ * Kronosnet's link state alone is not sufficient. For some seconds after a link was created or was
+ * down, its timeout is up to ten times as long, so it can appear to be up although the node is
+ * dead. The counters of pings and pongs are used during that time. Nothing here waits for a ping,
+ * and without Kronosnet no node answers. */
 
 #include <corosync/cmap.h>
 #include <stdbool.h>

@@ -21,7 +21,7 @@ owner_set(int fd, mode_t mode)
     (void)fchmod(fd, mode);
 }
 
-/* What is there stays as it is. */
+/* An existing directory is not modified. */
 static bool
 directory_make(const char *path, mode_t mode)
 {
@@ -38,7 +38,8 @@ directory_make(const char *path, mode_t mode)
     return true;
 }
 
-/* The folder around 'path'; false if there is none, or its name is too long. */
+/* Creates the parent directory of 'path'. Returns false if there is none or its name is too
+ * long. */
 static bool
 parent_make(const char *path, mode_t mode)
 {

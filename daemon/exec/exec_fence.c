@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Operations on fence devices: one of them may take several calls of the agent.
- * Before the first, the agent is asked what it can do; before a node is ended,
- * the device may be asked whether it knows it. */
+/* Operations on fence devices, each of which can take several agent calls.
+ *
+ * The agent's metadata is fetched before the first call. Before a node is fenced, the device might
+ * be queried whether it can fence that node. */
 
 #include <errno.h>
 #include <stdlib.h>
@@ -16,19 +17,19 @@
 
 enum {
     LIST_AGE_MS_MAX =
-        60000,            /* Guests move: older answers are asked for anew. */
+        60000,            /* Guests migrate, so older lists expire. */
     LEARN_MS_MAX = 20000, /* Then the agent is taken to do what it is asked. */
 };
 
-/* What an agent says that it can do. */
+/* The cached capabilities of a fence agent. */
 struct mu_exec_agent {
     struct mu_exec_agent *next;
     char *type;
-    struct mu_digest stamp; /* Of its program: another one may say more. */
+    struct mu_digest stamp; /* Identifies the version of the executable. */
     struct mu_fence_caps caps;
 };
 
-/* What a device answered to "list". */
+/* A device's cached response to "list". */
 struct mu_exec_list {
     struct mu_exec_list *next;
     char *resource;
@@ -138,8 +139,7 @@ mu_exec_fence_clear_cache(struct mu_exec *exec, const char *resource)
     }
 }
 
-/* What the device is to know the node by: what the configuration calls it
- * there, else its name. */
+/* Returns the device's name for the target: the configured port, otherwise the node name. */
 static const char *
 target_port_name(const struct mu_exec_op *op)
 {
@@ -196,8 +196,8 @@ call_prepare(struct mu_exec_op *op)
     }
 }
 
-/* Some agents let in whoever runs them: elsewhere they would let in another
- * node, and say that all is well. */
+/* Some agents unfence the node that they run on. On another node they would unfence the wrong one
+ * and report success. */
 static bool
 is_on_wrong_node(const struct mu_exec_op *op, const struct mu_fence_caps *caps)
 {
@@ -265,7 +265,7 @@ mu_exec_fence_start(struct mu_exec_op *op)
     return calls_start(op, agent ? &agent->caps : &unknown);
 }
 
-/* Reads the metadata that has come. */
+/* Parses the metadata output. */
 static bool
 metadata_read(struct mu_exec_op *op)
 {
@@ -291,8 +291,7 @@ metadata_read(struct mu_exec_op *op)
     return calls_start(op, &caps);
 }
 
-/* Reads the list that has come. Returns whether the node can be switched by
- * this device, for all that is known. */
+/* Parses the "list" output. Returns whether this device might be able to fence the node. */
 static bool
 host_list_evaluate(struct mu_exec_op *op)
 {
@@ -336,7 +335,7 @@ host_list_evaluate(struct mu_exec_op *op)
     return false;
 }
 
-/* The node is down, that is what counts: its return keeps nobody waiting. */
+/* The fencing is complete once the node is off, so nothing waits for the power-on. */
 static void
 power_on_start(struct mu_exec_op *op)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What OCF agents say about themselves. Each is asked once, before it runs or
- * finds a resource for the first time: only what is recorded with the result
- * tells later whether a changed parameter needs a restart. */
+/* Caches the metadata of OCF agents.
+ *
+ * It is fetched once, before an agent first starts or finds a resource, because only the data
+ * recorded with that result shows later whether a changed parameter requires a restart. */
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,15 +16,15 @@
 #include "sys/log.h"
 
 enum {
-    ASK_MS_MAX = 5000,     /* Then its resources go on without an answer, */
-    AGAIN_MS = 10 * 60000, /* and so long nobody asks again. */
+    ASK_MS_MAX = 5000,     /* After this time, operations proceed without metadata. */
+    AGAIN_MS = 10 * 60000, /* Delay before a failed request is retried. */
 };
 
 struct mu_exec_ocf {
     struct mu_exec_ocf *next;
     struct mu_exec *exec;
     char *name;              /* ocf:PROVIDER:TYPE */
-    struct mu_digest stamp;  /* Of its program: another one may say more. */
+    struct mu_digest stamp;  /* Identifies the version of the executable. */
     bool is_asked;           /* The answer is not here yet. */
     struct mu_instant until; /* Ask again then. */
     struct mu_arena arena;   /* Holds the texts of 'reload'. */
@@ -31,8 +32,8 @@ struct mu_exec_ocf {
     struct mu_advice advice;
 };
 
-/* Tells whether the result of the operation is compared with parameters of
- * later, or the operation itself depends on what the agent can do. */
+/* Returns whether the result will be compared with later parameters, or the operation depends on
+ * the agent's capabilities. */
 static bool
 needs_metadata(const struct mu_exec_request *request)
 {
@@ -70,7 +71,7 @@ agent_find(const struct mu_exec_op *op)
     return agent;
 }
 
-/* Takes the answer, whatever it is, and lets go on what has waited for it. */
+/* Records the result, even a failure, and resumes the waiting operations. */
 static void
 on_metadata(void *user, const struct mu_exec_result *result)
 {

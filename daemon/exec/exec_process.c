@@ -87,7 +87,7 @@ on_change(void *user)
     if (process->state != MU_EXEC_PROCESS_RUNNING) {
         kill_tree(process);
     } else if (has_exited) {
-        report_exit(process, false); /* What it has left running is a service. */
+        report_exit(process, false); /* Its remaining processes are the service. */
     } else {
         check_schedule(process, RETRY_MS);
     }

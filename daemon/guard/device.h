@@ -4,7 +4,7 @@
 
 /* Device: one watchdog, which is a kernel device or the stand-in socket of a lab.
  *
- * Each function returns false with cause and remedy in 'fault'. Those that say so can block.
+ * Each function returns false with cause and remedy in 'fault'. Those that can block are marked.
  *
  * Invariant: in a container or a lab no kernel device is opened. */
 
@@ -30,7 +30,7 @@ struct mu_guardd_driver {
      * range, -EOPNOTSUPP if the timeout is fixed. */
     int (*set_timeout)(struct mu_guardd_device *device, int seconds);
     int (*get_timeout)(struct mu_guardd_device *device);
-    /* Tells whether the open device is known to fire after 'timeout_ms', without a test. */
+    /* Returns whether the open device is known to fire after 'timeout_ms', without a test. */
     bool (*is_exact)(struct mu_guardd_device *device, int64_t timeout_ms);
     bool (*feed)(struct mu_guardd_device *device, bool must_start);
     bool (*stop)(struct mu_guardd_device *device);
@@ -70,7 +70,7 @@ bool mu_guardd_device_select(struct mu_guardd_device *device, const char *path);
 bool mu_guardd_device_choose(struct mu_guardd_device *device, const struct mu_guardd_choice *choice,
                              bool is_probe);
 
-/* Tells whether the configured device is a stand-in. Blocks. */
+/* Returns whether the configured device is a stand-in. Blocks. */
 bool mu_guardd_device_is_stand_in(const struct mu_guardd_choice *choice);
 
 /* Each repeats a call that fails, because ipmi_watchdog reports a busy BMC as an error. */

@@ -18,7 +18,7 @@
 
 struct worker {
     int fd;          /* -1: there is no process. */
-    uint64_t number; /* Of the request in progress; or 0. */
+    uint64_t number; /* The number of the request in progress; or 0. */
     int error;       /* Why that request was not sent; or 0. */
 };
 

@@ -47,7 +47,7 @@ struct mu_guardd_node {
 
     struct mu_arena scratch; /* One order or report. */
     bool has_report;         /* musterd has not got the newest report. */
-    uint64_t status_id;      /* A digest of what systemd was told. */
+    uint64_t status_id;      /* A digest of the status last sent to systemd. */
     struct mu_guard_report report;
 
     /* These are large, and mostly unused. */

@@ -85,7 +85,7 @@ late_limit_ms(int64_t timeout_ms)
     return limit_ms(mu_guard_firing_ms(timeout_ms, MU_GUARD_TIMING_LATE));
 }
 
-/* An earlier reset has another cause, such as a power cut, and says nothing about the device. */
+/* An earlier reset has another cause, such as a power cut, and proves nothing about the device. */
 static int64_t
 earliest_ms(int64_t timeout_ms)
 {
@@ -154,7 +154,8 @@ test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
              elapsed_ms);
 }
 
-/* A pass says nothing about another timeout: the error of a device can be fixed or proportional. */
+/* A pass proves nothing about another timeout: the error of a device can be fixed or
+ * proportional. */
 void
 mu_guardd_notes_apply_test(const struct mu_guardd_notes *notes, const char *name,
                            struct mu_guard_watchdog *answer)

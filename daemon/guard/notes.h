@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_GUARD_NOTES_H
 #define MU_DAEMON_GUARD_NOTES_H
 
-/* Notes: what the guard tells the next boot: why the node was about to reset, and how far a
+/* Notes: the guard's record for the next boot: why the node was about to reset, and how far a
  * watchdog test had got. They are lines "KEY=VALUE" in the state directory.
  *
  * Invariant: a watchdog that was later in a test than any lease allows for stays refused until

@@ -27,7 +27,7 @@ struct mu_guardd_process {
     int timer_fd;
     struct mu_instant armed; /* When the timer fires. */
     struct mu_instant now;
-    /* These are set by a wait, and cleared by whoever acts on them. */
+    /* These are set by a wait, and cleared by the code that handles them. */
     bool has_stop_signal;
     bool has_reload_signal;
     bool has_shutdown_signal; /* The machine shuts down. */

@@ -41,7 +41,7 @@ struct mu_guardd_watchdog {
     bool is_kept; /* By systemd. */
 };
 
-/* Takes over the descriptor of a former process. The arguments are borrowed for good. */
+/* Takes over the descriptor of a former process. The arguments must outlive the watchdog. */
 void mu_guardd_watchdog_init(struct mu_guardd_watchdog *watchdog,
                              const struct mu_guardd_choice *choice, struct mu_guardd_trail *trail);
 

@@ -29,7 +29,7 @@ enum mu_job_cgroup_role {
  * first call. */
 const struct mu_cgroup_hierarchy *mu_job_cgroup_hierarchy(enum mu_job_cgroup_role role);
 
-/* Tells whether systemd manages the cgroups, and the caller may ask it for a scope. */
+/* Returns whether systemd manages the cgroups, and the caller may ask it for a scope. */
 bool mu_job_cgroup_has_systemd(void);
 
 /* Writes the directory of the parent, which need not exist. 0 or negative errno. */

@@ -219,8 +219,8 @@ user_become(const struct mu_job_session *session)
             return false;
         }
     }
-    /* The wrappers of the C library would signal the threads of the supervisor. Its memory must
-     * not be the user's to open in /proc, whatever fs.suid_dumpable says. */
+    /* The wrappers of the C library would signal the threads of the supervisor. Its memory must not
+     * be the user's to open in /proc, regardless of fs.suid_dumpable. */
     return geteuid() != 0 ||
            (syscall(MU_SYS_SETGROUPS, session->groups_count, session->groups) == 0 &&
             syscall(MU_SYS_SETRESGID, session->gid, session->gid, session->gid) == 0 &&

@@ -41,13 +41,13 @@ enum mu_job_oom {
     MU_JOB_OOM_NODE,  /* The node, or all jobs together, had no memory left. */
 };
 
-/* Confines the calling process as far as the node allows; the members tell how far that is. */
+/* Confines the calling process as far as the node allows; the fields record the result. */
 void mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job_order *order);
 
-/* Tells whether the kernel has killed a process for lack of memory since the last call. */
+/* Returns whether the kernel has killed a process for lack of memory since the last call. */
 enum mu_job_oom mu_job_confine_take_oom(struct mu_job_confinement *confinement);
 
-/* Tells whether the next run would be confined as well as in new cgroups. */
+/* Returns whether the next run would be confined as well as in new cgroups. */
 bool mu_job_confine_is_reusable(const struct mu_job_confinement *confinement);
 
 /* Leaves and removes the cgroups, which must contain no other process. */

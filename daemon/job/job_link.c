@@ -19,7 +19,7 @@ enum {
     ARENA_SIZE_MAX = 1 << 20,
 };
 
-/* A wish of a client, as bytes. */
+/* An encoded client request. */
 struct queued_request {
     struct queued_request *next;
     uint64_t client;
@@ -31,7 +31,7 @@ struct queued_request {
 struct mu_job_link {
     struct mu_job_link_config config;
     struct mu_job_runner *runner;
-    struct mu_loop_timer timer; /* Armed while wishes wait. */
+    struct mu_loop_timer timer; /* Armed while requests are queued. */
     struct queued_request *first;
     struct queued_request *last;
     uint32_t count;

@@ -2,11 +2,10 @@
 #ifndef MU_DAEMON_JOB_JOB_LINK_H
 #define MU_DAEMON_JOB_JOB_LINK_H
 
-/* Job link: what passes between the core, the runner of jobs and clients?
+/* Job link: connects the core to the job runner and to clients.
  *
- * Turns effects of the core into calls of the runner, and ends of runs and wishes of
- * clients into events, one at a time from the loop: the core is never entered from
- * inside a call. */
+ * It turns effects of the core into calls of the runner, and finished runs and client requests into
+ * events. Events are delivered one at a time from the loop, so the core is never reentered. */
 
 #include <stdint.h>
 
@@ -26,12 +25,12 @@ struct mu_job_link_config {
     void *user;
 };
 
-/* Returns a new link; 0 or negative errno with a sentence. */
+/* Returns a new link; 0 or negative errno with a message. */
 MU_NODISCARD int mu_job_link_new(const struct mu_job_link_config *config,
                                  struct mu_job_link **ret_link, struct mu_errbuf *err);
 
-/* Queues what client 'client' wants as 'request'; 'entry' is copied. 0, -E2BIG when too
- * much waits, or another negative errno. */
+/* Queues 'request' of 'client'; 'entry' is copied. 0, -E2BIG when the queue is full, or another
+ * negative errno. */
 MU_NODISCARD int mu_job_link_add(struct mu_job_link *link, uint64_t client,
                                  uint64_t request, const struct mu_job_entry *entry);
 
@@ -46,7 +45,7 @@ char *mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64
 void mu_job_link_output_path(const struct mu_job_link *link, uint64_t number,
                              char path[MU_JOB_RUN_PATH_SIZE]);
 
-/* Forgets what waits; runs go on. Null is accepted. */
+/* Discards queued requests; runs continue. Null is accepted. */
 void mu_job_link_free(struct mu_job_link *link);
 
 #endif /* MU_DAEMON_JOB_JOB_LINK_H */

@@ -24,7 +24,7 @@ struct mu_job_search {
     const char *request; /* The caller's; it is copied. */
     /* The other members are for the answer. */
     struct mu_job_results_list list;
-    struct mu_arena *arena; /* Of 'list'. */
+    struct mu_arena *arena; /* The arena of 'list'. */
     const char *unasked;    /* A node that might know more but did not answer; or null. */
 };
 

@@ -69,7 +69,7 @@ pid_t mu_job_record_read(const char *path, struct mu_job_record_header *ret_head
  * a supervisor or a result after all. */
 int mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *text);
 
-/* Blanks the record of a run that has finished without output. 0 or negative errno. */
+/* Clears the record of a run that has finished without output. 0 or negative errno. */
 MU_NODISCARD int mu_job_record_clear(const char *path);
 
 /* Marks that the cluster has stored the result, and tests for that mark. */
@@ -85,7 +85,7 @@ int64_t mu_job_record_output_size(const char *path);
 int64_t mu_job_record_output(const char *path, uint64_t *offset, void *buffer, size_t size);
 
 /* The same for readers that cannot skip, such as 0.2. They get the first 8 MiB and, once the run
- * has finished, a line that says how much is omitted, and the end. */
+ * has finished, a line that states how much is omitted, and the end. */
 int64_t mu_job_record_output_abridged(const char *path, uint64_t offset, void *buffer, size_t size);
 
 #endif /* MU_DAEMON_JOB_JOB_RECORD_H */

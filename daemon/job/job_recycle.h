@@ -27,7 +27,7 @@ bool mu_job_recycle_offer(struct mu_job_recycler *recycler, uint64_t number);
 /* Provides a blank record for run 'number', if possible. 'jobs' is the directory of all runs. */
 void mu_job_recycle_provide(struct mu_job_recycler *recycler, const char *jobs, uint64_t number);
 
-/* Tells whether run 'number' was silent, and its record has been reused. */
+/* Returns whether run 'number' was silent, and its record has been reused. */
 bool mu_job_recycle_was_silent(const char *jobs, uint64_t number);
 
 #endif /* MU_DAEMON_JOB_JOB_RECYCLE_H */

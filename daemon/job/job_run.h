@@ -5,11 +5,11 @@
 /* Job run: starts this node's runs of jobs, and reports how they end.
  *
  * A supervisor (job_parent.c) executes each run and keeps its record (job_record.h). It outlives
- * this daemon. All that matters is in the record, so a new daemon that is asked to begin the same
+ * this daemon. All that matters is in the record, so a new daemon that is asked to start the same
  * runs finds them as they are, also those of release 0.2 (job_directory.h).
  *
- * Invariants: a number is begun at most once; its end is reported until it is taken; when its
- * end is reported, none of its processes is left, even if its supervisor was killed. */
+ * Invariants: a number is started at most once; its end is reported until it is acknowledged; when
+ * its end is reported, none of its processes is left, even if its supervisor was killed. */
 
 #include <stdint.h>
 
@@ -24,7 +24,7 @@ enum { MU_JOB_RUN_PATH_SIZE = 512 };
 
 struct mu_job_runner;
 
-/* Run 'number' has ended; never said from inside a call. 'result' is borrowed. */
+/* Run 'number' has ended; never reported from inside a call. 'result' is borrowed. */
 typedef void mu_job_run_function(void *user, uint64_t number,
                                  const struct mu_job_result *result);
 
@@ -47,8 +47,8 @@ void mu_job_run_start(struct mu_job_runner *runner, const struct mu_job_order *o
 /* Asks it to end: SIGTERM, after 10 seconds SIGKILL, for all of its processes. */
 void mu_job_run_stop(struct mu_job_runner *runner, uint64_t number);
 
-/* Everybody knows how it ended. What it printed is kept for seven days, and less when
- * all of it takes more than 1 GiB; see job_tidy.h. */
+/* Acknowledges that the result is committed. The output is kept for seven days, or less if all
+ * output exceeds 1 GiB; see job_tidy.h. */
 void mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number);
 
 /* Writes the path of the file that holds the output of a run; read it with job_record.h. */
@@ -60,7 +60,7 @@ void mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
 int64_t mu_job_run_output(const struct mu_job_runner *runner, uint64_t number,
                           uint64_t offset, void *buffer, size_t size);
 
-/* Forgets everything. What runs is left alone. Null is accepted. */
+/* Frees the runner without stopping any run. Null is accepted. */
 void mu_job_runner_free(struct mu_job_runner *runner);
 
 #endif /* MU_DAEMON_JOB_JOB_RUN_H */

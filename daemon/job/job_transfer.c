@@ -51,7 +51,7 @@ enum stage {
 struct transfer {
     struct mu_job_transfers *owner;
     enum stage stage;
-    struct mu_loop_timer deadline; /* Of the stage. */
+    struct mu_loop_timer deadline; /* The deadline of the stage. */
     struct mu_job_fetch fetch;     /* In a sender, 'query.node' is the client's node. */
     uint32_t source_id;            /* The node that has the output. */
     pid_t pid;                     /* The helper; 0: none. */

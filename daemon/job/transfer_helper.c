@@ -31,7 +31,7 @@
 #include "sys/tls.h"
 
 enum {
-    CONNECT_MS = 1000, /* What a user waits when a firewall drops the packets. */
+    CONNECT_MS = 1000, /* The delay for a user if a firewall drops the packets. */
     ACCEPT_MS = 5000,
     RECEIVE_MS = 5000,
     LINKS_COUNT_MAX = 8,

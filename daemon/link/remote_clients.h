@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_LINK_REMOTE_CLIENTS_H
 #define MU_DAEMON_LINK_REMOTE_CLIENTS_H
 
-/* Asks: presents the clients on remote nodes to the API, and sends them its answers.
+/* Remote clients: presents the clients on remote nodes to the API, and sends them its answers.
  *
  * The nodes take turns, and each gets at most a tenth of the daemon's time. A node is not served
  * while an answer to it waits. lib/api/authorize_remote.h decides what a client may do, and

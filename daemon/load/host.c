@@ -169,7 +169,7 @@ cpu_read(struct mu_load_host *host, struct mu_load_counters *counters)
             counters->cpu_us = -1;
         }
     } else {
-        /* The usage of the machine says nothing about a quota. */
+        /* The machine's usage is unrelated to a quota. */
         counters->cpu_us = quota > 0 ? -1 : machine_cpu_us(host, has_set ? &allowed : NULL);
     }
 }

@@ -33,7 +33,7 @@ environment_match(const struct mu_load_targets *targets, const char *directory, 
                : UINT32_MAX;
 }
 
-/* Tells whether 'word' is in 'text' between two of 'separators', or the ends of the text. */
+/* Returns whether 'word' is in 'text' between two of 'separators', or the ends of the text. */
 static bool
 has_token(const char *text, const char *word, const char *separators)
 {
@@ -62,7 +62,7 @@ unit_match(const struct mu_load_targets *targets, const char *directory, char *b
     return UINT32_MAX;
 }
 
-/* Writes the command line and the working directory as words with blanks between them. */
+/* Writes the command line and the working directory as space-separated tokens. */
 static void
 command_read(const char *directory, char *buffer)
 {

@@ -11,7 +11,7 @@
 
 struct mu_load_suspect {
     const char *directory; /* /proc/PID */
-    const char *name;      /* Of its program, as in /proc/PID/stat. */
+    const char *name;      /* The name of its program, as in /proc/PID/stat. */
     bool is_daemon;        /* Its parent is the init process. */
 };
 

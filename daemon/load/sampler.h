@@ -2,8 +2,8 @@
 #ifndef MU_DAEMON_LOAD_SAMPLER_H
 #define MU_DAEMON_LOAD_SAMPLER_H
 
-/* Sampler: measures this node, its jobs and its resources, and gives its owner a load report
- * when there is news or a heartbeat is due.
+/* Sampler: measures this node, its jobs and its resources, and gives its owner a load report when
+ * the load has changed or a heartbeat is due.
  *
  * The node is sampled every two seconds. Jobs and resources cost more, and are sampled the less
  * often the more jobs and processes there are. cts/bench/load measures the cost. */

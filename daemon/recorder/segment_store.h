@@ -20,8 +20,8 @@ struct mu_segment_store {
 
     struct mu_segment_encoder *encoder; /* Null: no file is open. */
     int fd;
-    uint64_t number; /* Of the newest file. */
-    uint64_t size;   /* Of all files. */
+    uint64_t number; /* The number of the newest file. */
+    uint64_t size;   /* The size of all files. */
 };
 
 /* Returns 0 or a negative errno; -EFBIG: one segment exceeds 'size_max'. After an error, only the

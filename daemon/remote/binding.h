@@ -20,7 +20,7 @@ void mu_remoted_binding_load(struct mu_remoted_binding *binding, const char *dir
 /* A failure is logged. */
 void mu_remoted_binding_store(struct mu_remoted_binding *binding, const char *cluster);
 
-/* Tells whether the file that was loaded or stored is gone. */
+/* Returns whether the file that was loaded or stored is gone. */
 bool mu_remoted_binding_is_deleted(const struct mu_remoted_binding *binding);
 
 #endif /* MU_DAEMON_REMOTE_BINDING_H */

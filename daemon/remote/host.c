@@ -45,7 +45,7 @@ struct host {
     char boot_id[MU_MACHINE_BOOT_ID_SIZE];
     struct mu_instant now; /* Of the newest event, on the clock of leases. */
     bool is_stepping;
-    bool is_connected; /* As systemd was told. */
+    bool is_connected; /* As last reported to systemd. */
     bool is_stopping;
     int exit_code;
 };

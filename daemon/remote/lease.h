@@ -49,7 +49,7 @@ bool mu_remoted_lease_restore(const struct mu_remoted_lease *lease,
 void mu_remoted_lease_perform(struct mu_remoted_lease *lease,
                               const struct mu_remote_effect *effect);
 
-/* Tells whether the watchdog resets the node if no process feeds it. */
+/* Returns whether the watchdog resets the node if no process feeds it. */
 bool mu_remoted_lease_is_watchdog_running(const struct mu_remoted_lease *lease);
 
 /* Waits briefly until a watchdog that was to be closed is stopped. */

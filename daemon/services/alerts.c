@@ -20,10 +20,10 @@
 #include "sys/passwd.h"
 
 enum {
-    KEEP_PAUSE_MS = 10, /* From one writing of the book to the next: what happens
-                           meanwhile is kept together. */
-    SEEN_DELAY_MS = 1000, /* What nobody wants to hear of can wait: if it is seen
-                             again, nobody is told again. */
+    /* Minimum interval between saves of the queue; changes in between are batched. */
+    KEEP_PAUSE_MS = 10,
+    /* Events without recipients are saved lazily: detecting them twice is harmless. */
+    SEEN_DELAY_MS = 1000,
     WAIT_CHECK_MS = 5000, /* While the node cannot start the cluster. */
     JOB_CHECK_MS = 1000,
     QUEUE_SLACK = 1 << 20, /* Bytes of dead rows before they are swept out. */
@@ -85,7 +85,7 @@ mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE])
                    (unsigned long long)number);
 }
 
-/* Keeps the book; only then may the records of what has ended go. */
+/* Saves the queue. Only then may the records of finished runs be deleted. */
 static void
 queue_save(struct mu_alerts *alerts)
 {
@@ -132,7 +132,7 @@ mu_alerts_schedule_save(struct mu_alerts *alerts)
     save_schedule(alerts, next.ms > now.ms ? next : now);
 }
 
-/* After events have been looked at: somebody is to hear of them, or nobody is. */
+/* Schedules a save after a scan, sooner if an event has recipients. */
 static void
 save_after_scan(struct mu_alerts *alerts, bool has_recipients)
 {
@@ -316,7 +316,7 @@ mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
     uint32_t lost;
 
     if (mu_core_get_phase(core) != MU_CORE_ACTIVE) {
-        return MU_INSTANT_NEVER; /* What we have is old, or not the cluster's. */
+        return MU_INSTANT_NEVER; /* The local state is stale, or not the cluster's. */
     }
     mu_arena_reset(&alerts->scratch);
     lost = mu_alert_queue_add_events(&alerts->queue, mu_core_get_state(core), &moment,

@@ -2,16 +2,15 @@
 #ifndef MU_DAEMON_SERVICES_ALERTS_H
 #define MU_DAEMON_SERVICES_ALERTS_H
 
-/* Alerts: runs the programs that are told of events.
+/* Alerts: runs the alert agents.
  *
- * What is an event, who is told, and with which words decides alert/alert_queue.h;
- * here are the processes, their deadlines and the file that keeps the book from one
- * daemon to the next. Nobody waits for any of it.
+ * alert/alert_queue.h determines the events, recipients and variables. This module has the
+ * processes, their deadlines, and the file that preserves the queue across daemon restarts. It is
+ * asynchronous.
  *
- * Invariant: before a program runs, its call is in the book on file; as the first
- * thing that it does, its process puts itself on record. So a daemon that finds both
- * knows what has begun, and runs nothing twice and leaves nothing out, wherever the
- * one before it ended. Both are in memory: a reboot forgets them. */
+ * Invariant: a call is in the saved queue before its agent runs, and the agent's process records
+ * itself first. A new daemon therefore knows which calls have started, and neither repeats nor
+ * omits one. Both records are in memory and are lost at reboot. */
 
 #include "alert/alert.h"
 #include "base/attr.h"
@@ -38,7 +37,7 @@ typedef void mu_alerts_function(void *user, uint64_t test,
 
 struct mu_alerts_config {
     struct mu_loop *loop;
-    const struct mu_exec_config *exec; /* Where things are; must outlive it. */
+    const struct mu_exec_config *exec; /* Paths; must outlive it. */
     mu_alerts_function *tested;
     void *user;
 };
@@ -54,7 +53,7 @@ MU_NODISCARD int mu_alerts_new(const struct mu_alerts_config *config,
 struct mu_instant mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
                                  const struct mu_zone *zone);
 
-/* So it stands. Returns when to say so again though nothing changes. */
+/* Reports the cluster's health. Returns when to call again even if nothing changes. */
 struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
                                     const struct mu_zone *zone,
                                     const struct mu_alert_health *health);
@@ -73,7 +72,7 @@ uint32_t mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core,
                         const struct mu_zone *zone, const char *id,
                         uint64_t test);
 
-/* Starts what still waits and forgets it; programs run on. Null is accepted. */
+/* Starts the queued calls and frees 'alerts'; the agents keep running. Null is accepted. */
 void mu_alerts_free(struct mu_alerts *alerts);
 
 #endif /* MU_DAEMON_SERVICES_ALERTS_H */

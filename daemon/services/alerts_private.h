@@ -2,10 +2,9 @@
 #ifndef MU_DAEMON_SERVICES_ALERTS_PRIVATE_H
 #define MU_DAEMON_SERVICES_ALERTS_PRIVATE_H
 
-/* Alerts private: what the files of the alerts share.
+/* Alerts private: shared declarations.
  *
- * alerts.c keeps the book and decides when it is read and written, alerts_run.c runs
- * the programs. */
+ * alerts.c loads and saves the queue; alerts_run.c runs the agents. */
 
 #include "alert/alert_queue.h"
 #include "daemon/exec/exec_child.h"
@@ -26,15 +25,14 @@ struct mu_alerts_trial {
 
 struct mu_alerts {
     struct mu_alerts_config config;
-    struct mu_arena arena; /* Of the book. */
+    struct mu_arena arena; /* Holds the queue. */
     struct mu_arena scratch;
     struct mu_alert_queue queue;
     struct mu_loop_timer keep;
     struct mu_instant kept; /* When it was kept last. */
     struct mu_alerts_process *processes;
     uint32_t processes_count;
-    uint64_t *ended; /* Runs whose records go once the book is kept; on the
-                        heap. */
+    uint64_t *ended; /* Runs whose records are deleted after the next save; on the heap. */
     uint32_t ended_count;
     uint32_t ended_capacity;
     struct mu_alerts_trial test; /* The newest; one at a time. */
@@ -46,19 +44,19 @@ struct mu_alerts {
     char folder[MU_ALERTS_PATH_SIZE];
 };
 
-/* Writes the name under which a run stands on record. */
+/* Formats the name of a run's process record. */
 void mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE]);
 
-/* Keeps the book, at once if it was not kept a moment ago, and starts what waits. */
+/* Saves the queue, immediately unless it was just saved, and starts the waiting runs. */
 void mu_alerts_schedule_save(struct mu_alerts *alerts);
 
-/* Starts the programs whose turn it is; their calls must be in the book on file. */
+/* Starts the agents that are due; their calls must be in the saved queue. */
 void mu_alerts_start(struct mu_alerts *alerts);
 
 /* Takes up the programs that a daemon before this one has left. */
 void mu_alerts_recover(struct mu_alerts *alerts);
 
-/* Forgets all programs; they run on. */
+/* Stops tracking all agent processes; they keep running. */
 void mu_alerts_detach_processes(struct mu_alerts *alerts);
 
 #endif /* MU_DAEMON_SERVICES_ALERTS_PRIVATE_H */

@@ -17,7 +17,7 @@
 
 enum {
     RUNNING_MAX = 64,    /* At a time; more wait for their turn. */
-    OF_ALERT_MAX = 16,   /* Of one alert: if it hangs, others go on. */
+    OF_ALERT_MAX = 16,   /* Per alert, so that a hung one does not block others. */
 };
 
 /* One program that runs. */
@@ -25,7 +25,7 @@ struct mu_alerts_process {
     struct mu_alerts *alerts;
     struct mu_alerts_process *next;
     struct mu_exec_record record; /* 'resource' is the alert's id. */
-    uint64_t number;              /* Of the run. */
+    uint64_t number;              /* The number of the run. */
     uint64_t test;                /* 0: a real event. */
     char *recipient;              /* On the heap, like 'path'. */
     char *path;
@@ -51,7 +51,7 @@ test_result_report(struct mu_alerts *alerts, const struct mu_alerts_result *resu
     }
 }
 
-/* The run is over, whatever came of it. */
+/* Finishes a run, whatever its result. */
 static void
 run_end(struct mu_alerts *alerts, uint64_t number,
         const struct mu_alerts_result *result)
@@ -78,7 +78,7 @@ run_end(struct mu_alerts *alerts, uint64_t number,
     mu_alerts_schedule_save(alerts);
 }
 
-/* Of one that is in no list any more. */
+/* The process must already be unlinked. */
 static void
 process_free(struct mu_alerts_process *process)
 {
@@ -229,7 +229,7 @@ run_start(struct mu_alerts *alerts, const struct mu_alert_run *run)
     mu_loop_timer_arm(&process->timer, process->record.deadline);
 }
 
-/* Whether a run has not begun and its alert may have one more. */
+/* Returns whether a run has not started and its alert is below the concurrency limit. */
 static bool
 may_start_run(const struct mu_alerts *alerts, const struct mu_alert_run *run)
 {
@@ -257,7 +257,7 @@ mu_alerts_start(struct mu_alerts *alerts)
         if (may_start_run(alerts, run)) {
             run_start(alerts, run);
         }
-        /* One that could not be started is no longer there. */
+        /* A run that failed to start has been removed. */
         i += i < alerts->queue.runs_count && alerts->queue.runs[i].number == number;
     }
 }

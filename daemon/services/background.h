@@ -21,7 +21,7 @@
 struct mu_background {
     /* Set by the owner. */
     struct mu_loop *loop;
-    const char *name; /* Of the process, so that pidof finds only the daemon. */
+    const char *name; /* The name of the process, so that pidof finds only the daemon. */
     int niceness;
     unsigned extra_s; /* Extends the time limit. */
     void *answer;

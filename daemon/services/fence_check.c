@@ -48,7 +48,7 @@ struct check {
     uint32_t waiting; /* For so many answers. */
 };
 
-/* Where a survey looks while it begins. */
+/* The input for starting a check. */
 struct check_input {
     const struct mu_state *state;
     uint32_t node_id; /* Ours. */
@@ -180,7 +180,7 @@ device_query(struct check *check, const struct check_input *check_input,
     mu_assert(row);
     (void)json_array_append_new(check->ways, row);
     if (way->executor_id != check_input->node_id) {
-        return; /* Nobody may run it; somebody has to say so. */
+        return; /* No node may run the device; one node must report that. */
     }
     mu_params_resolve(check_input->arena, &context, "monitor", 0, &params);
     question = calloc(1, sizeof(*question));

@@ -2,11 +2,10 @@
 #ifndef MU_DAEMON_SERVICES_FENCE_CHECK_H
 #define MU_DAEMON_SERVICES_FENCE_CHECK_H
 
-/* Fence check: could the nodes be fenced right now?
+/* Fence check: tests whether the nodes could be fenced now.
  *
- * Asks the devices that this node would use, for each node that it would use
- * them on: nothing is switched. Whether the answers are good is judged by who
- * asked. */
+ * It queries each device that this node would use, for each target, without fencing anything. The
+ * requester evaluates the replies. */
 
 #include "daemon/exec/exec.h"
 #include "node/effect.h"
@@ -25,7 +24,7 @@ struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec,
                                             mu_fence_check_function *function,
                                             void *user);
 
-/* Begins to ask; the answer comes later, once, from the loop. */
+/* Starts the queries. The reply is delivered once, later, from the loop. */
 void mu_fence_checks_start(struct mu_fence_checks *checks,
                            const struct mu_state *state, uint32_t node_id,
                            const struct mu_effect_node_query *survey);
@@ -34,7 +33,7 @@ void mu_fence_checks_start(struct mu_fence_checks *checks,
 void mu_fence_checks_test_watchdog(struct mu_fence_checks *checks,
                                    const struct mu_effect_node_query *query);
 
-/* Only after the exec is gone: it may still owe answers. */
+/* Call it only after the executor is freed, because results might be pending. */
 void mu_fence_checks_free(struct mu_fence_checks *checks);
 
 #endif /* MU_DAEMON_SERVICES_FENCE_CHECK_H */

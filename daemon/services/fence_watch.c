@@ -16,7 +16,7 @@ struct mu_fence_watch {
     struct mu_fence_watch_config config;
     struct mu_loop_timer timer;
     struct mu_fence_schedule schedule;
-    json_t *answers; /* Of each node, by its name. */
+    json_t *answers; /* The replies by node name. */
 };
 
 static void
@@ -27,7 +27,7 @@ on_timer(void *user)
     struct mu_fence_schedule_step step;
 
     if (!core || !mu_fence_schedule_is_active(core)) {
-        return; /* A change may make it our task again. */
+        return; /* A change can make this node responsible again. */
     }
     step = mu_fence_schedule_step(&watch->schedule, mu_core_get_state(core),
                                   mu_core_is_idle(core), mu_clock_now());

@@ -2,11 +2,10 @@
 #ifndef MU_DAEMON_SERVICES_FENCE_WATCH_H
 #define MU_DAEMON_SERVICES_FENCE_WATCH_H
 
-/* Fence watch: which nodes could not be fenced, before one has to be?
+/* Fence watch: detects in advance which nodes could not be fenced.
  *
- * The coordinator has all fence devices asked from time to time, and soon after
- * something about them has changed. The answers go to every node, which keeps
- * the newest ones. Nothing is switched. */
+ * The coordinator has all fence devices queried periodically, and soon after a relevant change.
+ * Every node receives the replies and keeps the newest. Nothing is fenced. */
 
 #include <jansson.h>
 
@@ -36,7 +35,7 @@ void mu_fence_watch_free(struct mu_fence_watch *watch);
 /* The state has changed. */
 void mu_fence_watch_changed(struct mu_fence_watch *watch);
 
-/* Somebody has all devices asked. */
+/* Notes that a check of all devices was requested. */
 void mu_fence_watch_note_query(struct mu_fence_watch *watch);
 
 /* 'node' has answered with 'facts', JSON as the other daemon made it. */

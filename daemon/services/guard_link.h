@@ -2,12 +2,12 @@
 #ifndef MU_DAEMON_SERVICES_GUARD_LINK_H
 #define MU_DAEMON_SERVICES_GUARD_LINK_H
 
-/* Guard link: connects the core to muster-guard, and tells it the facts of the site.
+/* Guard link: connects the core to muster-guard, and passes it the site configuration.
  *
  * It also hands the watchdog of muster.conf to the guard, and takes it back.
  *
- * Invariant: the guard's record is read after each connection has ended, and musterd never has
- * the watchdog open while that record is bound. Only mu_guard_link_free() waits. */
+ * Invariant: the guard's record is read after each connection has ended, and musterd never has the
+ * watchdog open while that record is bound. Only mu_guard_link_free() waits. */
 
 #include "base/errbuf.h"
 #include "daemon/services/watchdog.h"

@@ -114,7 +114,7 @@ is_local_bridge(const char *name)
                   strncmp(name, *prefix, strlen(*prefix)) == 0);
 }
 
-/* Addresses that anybody could want to reach. */
+/* Lists the addresses that other hosts could connect to. */
 static json_t *
 addresses_build(void)
 {

@@ -21,7 +21,7 @@ struct mu_host_facts_context {
 /* Returns a new object, or null without memory. */
 json_t *mu_host_facts_make(const struct mu_host_facts_context *context);
 
-/* Tells whether systemd starts 'unit' at boot. */
+/* Returns whether systemd starts 'unit' at boot. */
 bool mu_host_facts_starts_at_boot(const char *unit);
 
 #endif /* MU_DAEMON_SERVICES_HOST_FACTS_H */

@@ -37,8 +37,8 @@ struct mu_pcmk_files {
     const struct mu_core *core;
     struct mu_loop_timer timer;
     pid_t writers[WRITERS_COUNT]; /* 0: free. */
-    struct mu_digest digest;      /* Of the configuration in cib.xml. */
-    int64_t epoch;                /* Of the configuration in cib.xml. */
+    struct mu_digest digest;      /* The digest of the configuration in cib.xml. */
+    int64_t epoch;                /* The epoch of the configuration in cib.xml. */
     uint32_t next_input;
     int cib_error; /* The last results, so that each is logged once. */
     int input_error;

@@ -11,8 +11,8 @@ enum { ANSWER_US = 1000000 };
 
 static const char service_name[] = "org.freedesktop.systemd1";
 
-/* The kind of the job that systemd has for a unit, which the caller frees; an
- * empty one without a job, null when that cannot be told. */
+/* Returns the type of the unit's systemd job, which the caller frees. It is empty without a job,
+ * and null if unknown. */
 static char *
 job_type(sd_bus *bus, const char *unit)
 {

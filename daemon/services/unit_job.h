@@ -2,11 +2,11 @@
 #ifndef MU_DAEMON_SERVICES_UNIT_JOB_H
 #define MU_DAEMON_SERVICES_UNIT_JOB_H
 
-/* Unit job: why does systemd stop this daemon?
+/* Unit job: determines why systemd is stopping this daemon.
  *
- * A restart of the unit, as an upgrade does it, is no reason to move services:
- * the next daemon takes them over. That holds only where Corosync stays, without
- * which the others would fence this node. */
+ * A restart of the unit, as an upgrade does it, is no reason to move services: the next daemon
+ * takes them over. That holds only where Corosync stays, without which the others would fence this
+ * node. */
 
 #include <stdbool.h>
 

@@ -39,7 +39,7 @@ struct line {
     unsigned char text[];
 };
 
-/* A file that is not there has no lines. */
+/* A missing file counts as empty. */
 static int
 read_file(int directory_fd, const char *name, mu_event_log_function *function,
           void *user, bool *ret_has_partial_line)
@@ -72,7 +72,7 @@ file_open(struct mu_event_log *journal)
         O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 }
 
-/* What a full disk does not take is missing; the line after it is whole. */
+/* A full disk truncates a line; the next line is intact. */
 static void
 file_append(struct mu_event_log *journal, struct mu_span line)
 {

@@ -4,11 +4,10 @@
 
 /* Event log: keeps the events of this node on disk across restarts of the daemon.
  *
- * Lines of text in two files of bounded size, 'history' and the older
- * 'history.1'. A thread of its own writes them, so that nobody waits for a disk,
- * and nothing is synced: after a power cut the last seconds may be missing here,
- * and the other nodes have them. Lines that do not fit into memory while the disk
- * is stuck are dropped. */
+ * Lines of text in two files of bounded size, 'history' and the older 'history.1'. A separate
+ * thread writes them, so that the event loop never blocks, and nothing is synced: after a power cut
+ * the last seconds may be missing here, and the other nodes have them. Lines that do not fit into
+ * memory while the disk is stuck are dropped. */
 
 #include <stddef.h>
 
@@ -18,8 +17,8 @@ struct mu_event_log;
 
 typedef void mu_event_log_function(void *user, const char *line, size_t size);
 
-/* Hands all lines in 'directory' to 'function', oldest first, then begins to write.
- * Returns null when that is not possible; errno says why. */
+/* Passes all lines in 'directory' to 'function', oldest first, then starts writing. Returns null
+ * and sets errno on failure. */
 MU_NODISCARD struct mu_event_log *mu_event_log_open(const char *directory,
                                                     mu_event_log_function *function,
                                                     void *user);

@@ -18,7 +18,7 @@ static const char magic[MAGIC_SIZE] = "muster-journal 1\n";
 
 struct header {
     char magic[MAGIC_SIZE];
-    struct mu_digest digest; /* Of all that follows, up to the end of the step. */
+    struct mu_digest digest; /* The digest of all that follows, up to the end of the step. */
     uint64_t size;
     char name[MU_STORE_REVISION_SIZE];
 };

@@ -231,8 +231,8 @@ mu_web_account_is_valid(struct mu_web_account *account)
     if (shadow && shadow->sp_expire >= 0 && shadow->sp_expire <= mu_clock_wall_ms() / DAY_MS) {
         return deny(account, "the account has expired");
     }
-    /* PAM's account check makes pam_faillock forget failed logins, so it is repeated only
-     * for an account that has no local password to watch. */
+    /* PAM's account check makes pam_faillock clear failed logins, so it is repeated only for an
+     * account that has no local password to watch. */
     if (account->hash[0] != '$' &&
         mu_instant_is_due(mu_instant_after(account->pam_checked, PAM_INTERVAL_MS),
                           mu_clock_now()) &&

@@ -15,7 +15,7 @@
 struct mu_web_account {
     char name[256];                /* As PAM has canonicalized it. */
     char from[64];                 /* The client's address. */
-    char hash[512];                /* Of the local password at login; empty if none. */
+    char hash[512];                /* The hash of the local password at login; empty if none. */
     struct mu_instant pam_checked; /* When PAM last accepted the account. */
 };
 

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Login: one person at the page, from the password to the end of the session.
+/* Login: serves one console user, from the password to the end of the session.
  *
- * systemd starts this program for each connection of muster-web to its socket. It
- * authenticates the user, and stays root only to check the account again. Each request
- * is read and served by a child that runs as the user: the kernel tells musterd who it is, so
- * that groups, ACLs and the record of changes apply as on a terminal. muster-web itself can
- * never act as another user.
+ * systemd starts this program for each connection of muster-web to its socket. It authenticates the
+ * user, and stays root only to check the account again. Each request is read and served by a child
+ * that runs as the user: musterd gets its socket credentials, so that groups, ACLs and the record
+ * of changes apply as on a terminal. muster-web itself can never act as another user.
  *
- * Standard input is that connection. Its first frame is the name and the password;
- * after that each byte brings a socket with one request on it. */
+ * Standard input is that connection. Its first frame is the name and the password; after that each
+ * byte brings a socket with one request on it. */
 
 #include "config.h"
 
@@ -305,7 +304,7 @@ main(int argc, char **argv)
         return 2;
     }
     (void)alarm(LOGIN_S);
-    (void)!chdir("/"); /* It only keeps a folder free. */
+    (void)!chdir("/"); /* Only avoids keeping a directory busy. */
     nonces = mu_web_nonces_new();
     if (!nonces || log_in(&account) < 0) {
         return 0;

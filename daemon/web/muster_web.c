@@ -32,7 +32,7 @@ enum {
 
 struct options {
     const char *page;    /* ADDRESS:PORT of the page; null: none. */
-    const char *metrics; /* The same of what needs no login. */
+    const char *metrics; /* The same for the unauthenticated endpoints. */
     const char *certificate;
     const char *key;
     const char *login;
@@ -51,7 +51,7 @@ static const char usage[] =
     "\n"
     "See muster-web(8).\n";
 
-/* Returns an exit code, or -1 to go on. */
+/* Returns an exit code, or -1 to continue. */
 static int
 options_read(int argc, char **argv, struct options *options)
 {
@@ -115,7 +115,7 @@ pem_read(const char *path)
     return text;
 }
 
-/* Tells what is wrong with the options taken together; null: nothing. */
+/* Returns what is wrong with the combination of options, or null. */
 static const char *
 options_validate(const struct options *options)
 {

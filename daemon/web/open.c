@@ -113,7 +113,7 @@ mu_web_open_is_health(const char *path)
 enum MHD_Result
 mu_web_open_handle(void *context, const struct mu_web_request *request)
 {
-    /* Balancers ask with OPTIONS when nobody told them otherwise. */
+    /* Load balancers use OPTIONS by default. */
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0 &&
         strcmp(request->method, "OPTIONS") != 0) {
         return respond_text(request, MHD_HTTP_METHOD_NOT_ALLOWED,

@@ -2,10 +2,9 @@
 #ifndef MU_DAEMON_WEB_OPEN_H
 #define MU_DAEMON_WEB_OPEN_H
 
-/* Open: what is told without a login, to monitoring and load balancers?
+/* Open: serves the unauthenticated endpoints for monitoring and load balancers.
  *
- * GET /metrics, and GET /health/NODE, which says yes (200) or no (503). Nothing here
- * changes anything. */
+ * These are GET /metrics, and GET /health/NODE, which returns 200 or 503. Both are read-only. */
 
 #include "daemon/web/server.h"
 

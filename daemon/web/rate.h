@@ -2,11 +2,10 @@
 #ifndef MU_DAEMON_WEB_RATE_H
 #define MU_DAEMON_WEB_RATE_H
 
-/* Rate: does this address ask too often?
+/* Rate: limits the request rate of each address with a token bucket.
  *
- * Each address has a store of tokens that fills with time; a question takes one. The
- * table is bounded: a new address takes the place of the one that was silent for
- * longest. It reads no clock. */
+ * The table is bounded: a new address replaces the least recently seen one. The caller supplies the
+ * time. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,7 +18,7 @@ enum {
 struct mu_web_rate_row {
     char address[MU_WEB_RATE_KEY_SIZE];
     int64_t at_ms;        /* When it asked last. */
-    int64_t tokens_milli; /* What it had left then, in 1/1000. */
+    int64_t tokens_milli; /* Tokens left at that time, in thousandths. */
 };
 
 struct mu_web_rate {
@@ -28,7 +27,7 @@ struct mu_web_rate {
     struct mu_web_rate_row rows[MU_WEB_RATE_ADDRESSES_COUNT];
 };
 
-/* Tells whether 'address' may ask at 'now_ms', and counts it. */
+/* Returns whether 'address' may ask at 'now_ms', and counts it. */
 bool mu_web_rate_take(struct mu_web_rate *rate, const char *address, int64_t now_ms);
 
 #endif /* MU_DAEMON_WEB_RATE_H */

@@ -7,7 +7,7 @@
 #include "base/field.h"
 #include "base/text.h"
 
-enum { DEPTH_MAX = 8 }; /* Of a resource below others. */
+enum { DEPTH_MAX = 8 }; /* Maximum nesting of resources. */
 
 static const json_t *
 find_by_field(const json_t *list, const char *key, const char *name)
@@ -57,7 +57,7 @@ has_role_on_node(const json_t *one, const char *node, const char *role)
     return false;
 }
 
-/* Of a clone one instance here is enough, of a group every member must be. */
+/* A clone needs one local instance; a group needs all of its members. */
 static enum mu_web_ready_result
 evaluate_resource(const json_t *resources, const struct mu_web_ready_query *question,
                const char *role)

@@ -2,10 +2,10 @@
 #ifndef MU_DAEMON_WEB_READY_H
 #define MU_DAEMON_WEB_READY_H
 
-/* Ready: may a load balancer send work to this node?
+/* Ready: determines whether a load balancer may send work to this node.
  *
- * Reads the answer to "status" and decides nothing that is not in it. When in doubt
- * the answer is no: a node without quorum may be about to lose what it runs. */
+ * Reads the answer to "status" and decides nothing that is not in it. When in doubt the answer is
+ * no: a node without quorum may be about to lose what it runs. */
 
 #include <jansson.h>
 
@@ -26,7 +26,7 @@ struct mu_web_ready_query {
     const char *role;     /* started, promoted or unpromoted; null: started. */
 };
 
-/* Answers 'question', with a sentence in 'text'. */
+/* Answers 'question', with a message in 'text'. */
 enum mu_web_ready_result
 mu_web_ready_evaluate(const json_t *status,
                     const struct mu_web_ready_query *question,

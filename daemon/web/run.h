@@ -2,10 +2,10 @@
 #ifndef MU_DAEMON_WEB_RUN_H
 #define MU_DAEMON_WEB_RUN_H
 
-/* Run: what does a command of muster answer?
+/* Run: runs a muster command and captures its output.
  *
- * The page judges nothing itself: what a person can ask or do there is a command of
- * the operator's tool, run for them with a deadline. No shell is involved. */
+ * The console has no policy of its own: each query or action is a muster command, run as the user
+ * with a deadline. No shell is involved. */
 
 #include <stddef.h>
 #include <stdint.h>
@@ -16,7 +16,7 @@ enum { MU_WEB_RUN_WORDS_MAX = 256 };
 
 struct mu_web_run_answer {
     int code;  /* The command's exit status. */
-    char *out; /* What it printed, NUL-terminated; on the heap, the caller's. */
+    char *out; /* Standard output, NUL-terminated; on the heap, freed by the caller. */
     size_t out_size;
     char *messages; /* The same of its remarks and errors. */
 };

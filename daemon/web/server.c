@@ -44,14 +44,14 @@ struct connection_slot {
 struct mu_web_server {
     struct mu_web_server_options options;
     struct MHD_Daemon *daemon;
-    pthread_mutex_t lock; /* Of all below. */
+    pthread_mutex_t lock; /* Protects the following fields. */
     struct connection_slot places[CONNECTIONS_COUNT_MAX];
     uint64_t accepted_count;
     size_t bodies_size;
     struct mu_web_rate rate;
 };
 
-/* A request that comes in. */
+/* The body of an incoming request. */
 struct body_buffer {
     size_t size;
     size_t size_max;
@@ -327,7 +327,7 @@ on_request_completed(void *user, struct MHD_Connection *connection, void **conte
         free(body_buffer);
         *context = NULL;
     }
-    /* The next one may take its time to begin; STILL_S is for that. */
+    /* The connection may be idle for STILL_S before the next request. */
     deadline_set(connection, STILL_S * 1000 + REQUEST_MS);
 }
 
@@ -374,7 +374,7 @@ mu_web_server_answer(const struct mu_web_request *request,
 
 /* ---- Life ----------------------------------------------------------------------- */
 
-/* Splits ADDRESS:PORT and looks the parts up. Null when it is none. */
+/* Parses and resolves ADDRESS:PORT. Returns null if it is invalid. */
 static struct addrinfo *
 address_read(const char *text)
 {

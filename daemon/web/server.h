@@ -2,13 +2,11 @@
 #ifndef MU_DAEMON_WEB_SERVER_H
 #define MU_DAEMON_WEB_SERVER_H
 
-/* Server: how does a request come in, and an answer go out?
+/* Server: the HTTP server, based on libmicrohttpd.
  *
- * Puts libmicrohttpd between an address and a handler, and bounds what strangers can
- * do to it: connections in all and of one address, requests of one address, the size
- * of a request, and the time from its first byte to its last. It knows no page.
- *
- * Each connection has a thread: a handler may wait. */
+ * It passes requests to a handler, and limits connections (in total and per address), the request
+ * rate per address, and the size and duration of a request. It is independent of the content. Each
+ * connection has a thread, so a handler may block. */
 
 #include <microhttpd.h>
 #include <stdbool.h>
@@ -30,7 +28,7 @@ struct mu_web_request {
     const char *method;
     const char *path;
     const char *body; /* NUL-terminated; of a POST. */
-    char address[64]; /* Who asks. */
+    char address[64]; /* The client's address. */
 };
 
 struct mu_web_server_options {
@@ -38,30 +36,30 @@ struct mu_web_server_options {
     char *certificate;   /* PEM text; null: no TLS. */
     char *key;
     unsigned connections_count_max; /* At most MU_WEB_SERVER_CONNECTIONS_MAX. */
-    /* Null, or tells which paths must always be answered. They are not rate-limited, and
-     * old connections are closed instead of refusing new ones. */
+    /* Null, or selects which paths must always be answered. They are not rate-limited, and old
+     * connections are closed instead of refusing new ones. */
     bool (*is_vital)(const char *path);
     /* Null, or returns the size limit of the body, given the head of a request. With 0, the body
      * is discarded and 'handle' must refuse the request. The default is MU_WEB_SERVER_BODY_SIZE. */
     size_t (*body_size_max)(void *context, const struct mu_web_request *request);
-    /* Null, or tells which requests do not count towards the rate limit of their address. */
+    /* Null, or selects which requests do not count towards the rate limit of their address. */
     bool (*is_exempt)(void *context, const struct mu_web_request *request);
     /* Answers with mu_web_server_answer() or another MHD_queue_response(). */
     enum MHD_Result (*handle)(void *context, const struct mu_web_request *request);
     void *context;
 };
 
-/* Begins to serve. 0, or negative errno with a sentence. */
+/* Begins to serve. 0, or negative errno with a message. */
 MU_NODISCARD int mu_web_server_new(const struct mu_web_server_options *options,
                                    struct mu_web_server **ret_server,
                                    struct mu_errbuf *err);
 
-/* Tells whether 'address' can be reached from this machine alone. */
+/* Returns whether 'address' can be reached from this machine alone. */
 bool mu_web_server_is_local(const char *address);
 
 struct mu_web_answer {
     unsigned status;
-    const char *type; /* Of the content. */
+    const char *type; /* The type of the content. */
     char *text;       /* On the heap; taken over. Null: empty. */
     size_t size;
     const char *const *headers; /* Name, value, ..., null; or null. */

@@ -295,7 +295,7 @@ socket_pass(int to, int fd)
     return sendmsg(to, &message, MSG_NOSIGNAL | MSG_DONTWAIT) == 1 ? 0 : -errno;
 }
 
-/* A new socket with the person's process at its other end. */
+/* Returns a new socket that is connected to the session's process. */
 static int
 process_connect(struct mu_web_sessions *session_table, const struct mu_web_user *web_user,
               struct mu_connection **ret_ipc)

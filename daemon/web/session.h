@@ -21,7 +21,7 @@ enum { MU_WEB_SESSIONS_SECRET_SIZE = 48 };
 
 struct mu_web_sessions;
 
-/* Who asks; a copy. */
+/* A copy of the identity of a logged-in user. */
 struct mu_web_user {
     char secret[MU_WEB_SESSIONS_SECRET_SIZE]; /* Identifies the session. */
     char guard[MU_WEB_SESSIONS_SECRET_SIZE];  /* Is sent only at login; a POST with the
@@ -33,24 +33,24 @@ struct mu_web_user {
 struct mu_web_sessions *mu_web_sessions_new(const char *socket);
 
 /* Begins a session for {"user": ..., "password": ..., "from": ...}. 0, -EACCES, or
- * another negative errno, with a sentence. */
+ * another negative errno, with a message. */
 MU_NODISCARD int mu_web_sessions_log_in(struct mu_web_sessions *session_table,
                                        const json_t *request,
                                        struct mu_web_user *ret_user,
                                        struct mu_errbuf *err);
 
-/* Finds who has 'secret'. */
+/* Finds the user whose session has 'secret'. */
 MU_NODISCARD bool mu_web_sessions_find(struct mu_web_sessions *session_table, const char *secret,
                                        struct mu_web_user *ret_user);
 
-/* Makes the person's process do 'request'. It and '*ret_answer', which is on the heap, are
- * JSON text. 0 or negative errno, with a sentence. */
+/* Has the session's process execute 'request'. It and '*ret_answer', which is on the heap, are JSON
+ * text. 0 or negative errno, with a message. */
 MU_NODISCARD int mu_web_sessions_request(struct mu_web_sessions *session_table,
                                      const struct mu_web_user *web_user,
                                      const char *request, char **ret_answer,
                                      struct mu_errbuf *err);
 
-/* Ends the person's session. */
+/* Closes the user's session. */
 void mu_web_sessions_log_out(struct mu_web_sessions *session_table,
                            const struct mu_web_user *web_user);
 

@@ -130,7 +130,7 @@ get_header(const struct mu_web_request *request, const char *name)
 
 /* ---- Looking -------------------------------------------------------------------- */
 
-/* What the person may do. */
+/* Responds with the user's permissions. */
 static enum MHD_Result
 answer_hello(struct mu_web_site *site, const struct mu_web_request *request,
              const struct mu_web_user *web_user)
@@ -203,7 +203,7 @@ answer_current_user(struct mu_web_site *site, const struct mu_web_request *reque
                      NULL);
 }
 
-/* ---- The stream: it says only that there is something new ------------------------ */
+/* ---- The stream: it only signals that the state has changed ------------------------ */
 
 struct stream {
     struct mu_web_site *site;
@@ -482,7 +482,7 @@ mu_web_site_body_size_max(void *context, const struct mu_web_request *request)
     if (strcmp(request->path, "/api/do") != 0) {
         return MU_WEB_SERVER_BODY_SIZE;
     }
-    /* A user whose session has expired must be told that, not that the body is too large. */
+    /* An expired session must be reported as such, not as a body that is too large. */
     return find_user(context, request, &web_user) ? MU_WEB_ACTION_REQUEST_SIZE_MAX : 0;
 }
 
@@ -516,7 +516,7 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
     if (!route) {
         return send_error(request, MHD_HTTP_NOT_FOUND, "page not found");
     }
-    /* A form of another site can send text, but not say that it is JSON. */
+    /* A cross-site form can send text, but cannot declare it as JSON. */
     if (is_post && strcmp(get_header(request, "Content-Type"), "application/json") != 0) {
         return send_error(request, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE,
                           "unsupported content type; "

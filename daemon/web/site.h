@@ -2,11 +2,10 @@
 #ifndef MU_DAEMON_WEB_SITE_H
 #define MU_DAEMON_WEB_SITE_H
 
-/* Site: what do people with a browser get?
+/* Site: serves the web console.
  *
- * One page that is compiled in, and JSON for it. Without a login there is the page
- * alone. What changes something, or ends something, must be a POST that repeats the
- * guard of the session: no other site can make a browser send that. */
+ * It consists of one compiled-in page and its JSON API. Only the page is available without a login.
+ * Every change must be a POST that carries the session's CSRF token. */
 
 #include "daemon/web/server.h"
 #include "daemon/web/session.h"

@@ -23,7 +23,7 @@ enum {
     ACCESS_CHECK_MS = 5 * 1000,
     STATUS_FRESH_MS = 250, /* Many balancers ask at once: one question for all. */
     METRICS_MS = 20 * 1000,
-    METRICS_WANTED_MS = 5 * 60 * 1000, /* After that nobody scrapes any more. */
+    METRICS_WANTED_MS = 5 * 60 * 1000, /* After this time, scraping is assumed to have stopped. */
     METRICS_AGE_MS = 15 * 1000,        /* Some numbers change with time alone. */
     METRICS_PAUSE_MS = 1000,
     METRICS_SHARE = 10, /* The pause after a run, as a multiple of its duration. */
@@ -36,7 +36,7 @@ struct mu_web_watch {
     uint64_t changes;       /* From 1. */
     uint64_t guesses;       /* Of changes that ACLs might have hidden. */
 
-    pthread_mutex_t status_lock; /* Of the next five. */
+    pthread_mutex_t status_lock; /* Protects the next five fields. */
     struct mu_connection *ipc;
     json_t *status; /* Null: musterd does not answer, or refuses. */
     char trouble[MU_WEB_READY_TEXT_SIZE]; /* Why, then. */
@@ -45,12 +45,12 @@ struct mu_web_watch {
 
     char *metrics; /* Null: none. */
     size_t metrics_size;
-    uint64_t metrics_changes; /* What they were made after. */
+    uint64_t metrics_changes; /* The change count when the metrics were collected. */
     uint64_t metrics_runs;
     int64_t metrics_ms;
     char metrics_trouble[MU_WEB_READY_TEXT_SIZE]; /* Why there are none. */
     unsigned waiters_count;
-    int64_t wanted_ms; /* When somebody scraped last; 0: never. */
+    int64_t wanted_ms; /* Time of the last scrape; 0: never. */
 };
 
 /* ---- Changes ------------------------------------------------------------------- */
@@ -391,7 +391,7 @@ metrics_run(void *user)
         changes = watch->changes;
         (void)pthread_mutex_unlock(&watch->lock);
         began_ms = monotonic_ms();
-        (void)!mu_web_run(words, NULL, METRICS_MS, &answer); /* Its code tells. */
+        (void)!mu_web_run(words, NULL, METRICS_MS, &answer); /* The exit status shows a failure. */
         took_ms = monotonic_ms() - began_ms;
         metrics_take(watch, &answer, changes);
         pause_ms(pause_after(answer.code, took_ms));
@@ -413,7 +413,7 @@ mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
         return NULL;
     }
     (void)pthread_mutex_lock(&watch->lock);
-    /* Nobody has asked for long: what is there is of that time. */
+    /* After a long time without a scrape, the cached metrics are stale. */
     is_old = !watch->metrics || now_ms - watch->wanted_ms >= METRICS_WANTED_MS;
     watch->wanted_ms = now_ms;
     (void)pthread_cond_broadcast(&watch->changed);

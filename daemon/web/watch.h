@@ -2,12 +2,11 @@
 #ifndef MU_DAEMON_WEB_WATCH_H
 #define MU_DAEMON_WEB_WATCH_H
 
-/* Watch: what may muster-web say to those who do not log in?
+/* Watch: caches the data that muster-web serves without a login.
  *
- * Keeps the answer to "status" and the text of "muster metrics" as fresh as they are
- * asked for, and notices that something has changed. Monitors and load balancers are
- * many and impatient: they get an answer of a moment ago, but only while musterd
- * responds. Functions may be called from any thread. */
+ * It refreshes the "status" response and the output of "muster metrics" on demand, and detects
+ * changes. Monitors and load balancers get a recent cached response, but only while musterd
+ * responds. All functions are thread-safe. */
 
 #include <stddef.h>
 #include <stdint.h>
@@ -26,14 +25,14 @@ uint64_t mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen,
                            int64_t timeout_ms);
 
 /* Answers a question about health; of the node "local" it is this one. -ENOTCONN when
- * musterd does not answer or refuses, with a sentence in 'text'. */
+ * musterd does not answer or refuses, with a message in 'text'. */
 MU_NODISCARD int mu_web_watch_ready(struct mu_web_watch *watch,
                                      const struct mu_web_ready_query *question,
                                      enum mu_web_ready_result *ret_word,
                                      char text[MU_WEB_READY_TEXT_SIZE]);
 
 /* Returns the newest metrics, on the heap; null when there are none or musterd does not
- * respond, with a sentence in 'text'. */
+ * respond, with a message in 'text'. */
 char *mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
                            char text[MU_WEB_READY_TEXT_SIZE]);
 

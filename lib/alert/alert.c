@@ -14,7 +14,7 @@
 
 enum {
     FACTS_COUNT_MAX = 10,
-    /* The number of the peer's "generic error", as its tools return it. */
+    /* The number of Pacemaker's "generic error", as its tools return it. */
     FENCING_FAILED_RC = -201,
     /* Agents take seconds after each failover to choose whom to promote. */
     NO_PRIMARY_MS = 60 * 1000,
@@ -305,7 +305,7 @@ run_find(struct mu_alert_seen *seen, const struct mu_state_history *row)
                        (row->op.interval_ms == 0 || strcmp(run->op_name, row->op.name) == 0));
 }
 
-/* Forgets how operations of a resource ended: it is another one now. */
+/* Discards the recorded results of a resource, which no longer apply. */
 static void
 results_clear(struct mu_alert_seen *seen, const char *resource)
 {
@@ -330,9 +330,8 @@ result_record(struct mu_alert_seen *seen, const struct mu_state_history *row,
     run->status = row->status;
 }
 
-/* Tells whether a result says more than what was known, and remembers it. A daemon
- * that begins anew looks at everything again: what it finds as it was is no
- * event. */
+/* Records a result and returns whether it is new. A restarted daemon probes everything again; an
+ * unchanged state is not an event. */
 static bool
 is_new_result(struct mu_alert_seen *seen, const struct mu_state_history *row)
 {
@@ -391,8 +390,7 @@ mu_alert_describe_result(const struct mu_state *state, const struct mu_state_his
     return draft_end(&draft, MU_ALERT_RESOURCE, is_good ? MU_ALERT_INFO : MU_ALERT_WARNING);
 }
 
-/* A success that was forgotten as soon as it was known: the last stop of what is
- * not configured any more. */
+/* Finds the final stops of removed resources, whose history is deleted as soon as they succeed. */
 static void
 scan_final_stops(struct scan *scan, int32_t first_call_id)
 {
@@ -432,7 +430,7 @@ scan_results(struct scan *scan)
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        /* A failure stands in two slots. */
+        /* A failure is recorded in two slots. */
         if (row->call_id >= first && row->slot != MU_SLOT_FAILURE &&
             row->status != MU_OP_STATUS_PENDING &&
             row->status != MU_OP_STATUS_CANCELLED && is_new_result(seen, row) &&

@@ -2,18 +2,14 @@
 #ifndef MU_ALERT_ALERT_H
 #define MU_ALERT_ALERT_H
 
-/* Alert: what has happened that people may want to be told of?
+/* Alert: detects the events that are passed to alert agents.
  *
- * Compares the replicated state with what this node has seen of it before. A node
- * that comes or goes and a fencing are events for every node; an operation and an
- * attribute are events for the node that they belong to, and for no other. So an
- * event needs nobody who hands it out, and a change of the coordinator changes
- * nothing.
+ * It compares the replicated state with what this node has seen before. Membership changes and
+ * fencing are events on every node; operations and attributes are events only on their own node.
+ * Events therefore do not depend on the coordinator.
  *
- * Invariant: what was seen once is no event again, also when the daemon begins anew
- * and finds the same services running: whoever keeps 'struct mu_alert_seen' beyond a
- * life of the daemon (with mu_alert_visit()) neither misses an event nor has it
- * twice. */
+ * Invariant: an event is detected once, even if the daemon restarts and finds the same services
+ * running, provided that the caller preserves 'struct mu_alert_seen' with mu_alert_visit(). */
 
 #include "base/diagnostic.h"
 #include "base/instant.h"
@@ -30,8 +26,8 @@ enum mu_alert_severity {
 
 /* Something has happened. 'facts' are what alert agents get as CRM_alert_NAME. */
 struct mu_alert_event {
-    enum mu_alert_kind kind; /* Who wants these is told. */
-    const char *name;        /* What it is called; null: as its kind. */
+    enum mu_alert_kind kind; /* Alerts that select this kind receive the event. */
+    const char *name;        /* The event's name; null: that of its kind. */
     const char *attribute; /* Its name; null for other kinds. */
     const struct mu_pair *facts;
     uint32_t facts_count;
@@ -45,7 +41,7 @@ struct mu_alert_events {
     uint32_t count;
 };
 
-/* A service that is not there, and why. */
+/* A service that is down, and why. */
 struct mu_alert_down {
     const char *resource;
     const char *text; /* Why. */
@@ -57,17 +53,17 @@ struct mu_alert_reset {
     const char *cause; /* With the time, so that no two resets have the same. */
 };
 
-/* How things stand. */
+/* The cluster's health. */
 struct mu_alert_health {
     bool is_busy; /* The cluster has more to do: of the rest only 'vacant' counts. */
-    const struct mu_alert_down *vacant; /* Clones that run with nobody promoted. */
+    const struct mu_alert_down *vacant; /* Running clones without a promoted instance. */
     uint32_t no_primary_count;
     const struct mu_alert_down *down; /* Has no way back by itself. */
     uint32_t down_count;
     const struct mu_alert_down *retried; /* Down until a failure-timeout expires. */
     uint32_t retried_count;
-    /* Ids of resources that are not well, and that the cluster leaves alone: blocked, or
-     * unmanaged. That begins no incident, but an open one is not over. */
+    /* Ids of unhealthy resources that are blocked or unmanaged. They open no incident, but keep an
+     * existing one open. */
     const char *const *unresolved;
     uint32_t unresolved_count;
     const char *pause;       /* Why the fencing of remote nodes is paused; or null. */
@@ -78,7 +74,7 @@ struct mu_alert_health {
     uint32_t hazards_count;
     const struct mu_alert_reset *resets;
     uint32_t resets_count;
-    const char *survives; /* In words; null: not known. */
+    const char *survives; /* Human-readable; null: unknown. */
     bool is_outdated;     /* The cluster has changed since that verdict. */
     uint32_t lost_nodes;  /* Nodes whose loss would cost a service. */
     uint32_t lost_pairs;  /* Pairs whose loss would. */
@@ -86,13 +82,13 @@ struct mu_alert_health {
 
 struct mu_alert_seen_fence {
     uint64_t op_id;
-    int64_t asked_wall_ms; /* Numbers begin anew with a new cluster. */
+    int64_t asked_wall_ms; /* Numbering restarts with a new cluster. */
     bool is_done;
     uint32_t rounds;
 };
 
-/* How an operation here ended last; of operations without interval only whether
- * they left the resource active, as a monitor of interval 0 would say it. */
+/* The last result of a local operation. For a non-recurring one, only whether it left the resource
+ * active, as a probe would report it. */
 struct mu_alert_seen_run {
     const char *resource;
     const char *op_name;
@@ -101,7 +97,7 @@ struct mu_alert_seen_run {
     int32_t status;
 };
 
-/* A clone of which nobody is promoted. */
+/* A clone without a promoted instance. */
 struct mu_alert_seen_no_primary {
     const char *resource;
     struct mu_instant since; /* Of the boot-time clock. */
@@ -123,7 +119,7 @@ struct mu_alert_seen {
     uint32_t members_count;
     struct mu_alert_seen_fence *fences;
     uint32_t fences_count;
-    struct mu_pair *attributes; /* Of this node. */
+    struct mu_pair *attributes; /* The attributes of this node. */
     uint32_t attributes_count;
     struct mu_alert_seen_run *runs;
     uint32_t runs_count;
@@ -161,16 +157,15 @@ struct mu_alert_event mu_alert_describe_result(const struct mu_state *state,
 /* Returns Pacemaker's description of an operation's result, such as "not running". */
 const char *mu_alert_describe_outcome(const struct mu_state_history *row);
 
-/* Looks at 'state' as the node 'node_id' and returns what is new, in the order in
- * which it is told, on 'arena'. For the first time only the nodes that are there
- * are news. */
+/* Returns the new events in 'state' for node 'node_id', in delivery order, on 'arena'. The first
+ * scan reports only the current members. */
 struct mu_alert_events mu_alert_find_events(struct mu_alert_seen *seen,
                                      const struct mu_state *state,
                                      uint32_t node_id, struct mu_arena *arena);
 
-/* The same for how things stand at 'now' of the boot-time clock: a service that
- * went down for good, one without a promoted instance for a minute, a new
- * hazard, and a cluster that survives less than before, are events for every node. */
+/* The same for the cluster's health at 'now' of the boot-time clock: a service that went down
+ * permanently, one without a promoted instance for a minute, a new hazard, and a cluster that
+ * tolerates fewer failures than before, are events for every node. */
 struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
                                         const struct mu_alert_health *health,
                                         struct mu_instant now,
@@ -179,8 +174,8 @@ struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
 /* Returns when to compare again though nothing changes. */
 struct mu_instant mu_alert_next(const struct mu_alert_seen *seen);
 
-/* Write or read what was seen; see archive.h. The second is for how things stood,
- * the third for clones without a promoted instance, the fourth for hazards. */
+/* Write or read what was seen; see archive.h. The second is for the cluster's health, the third for
+ * clones without a promoted instance, the fourth for hazards. */
 void mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_health(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_no_primary(struct mu_archive *archive, struct mu_alert_seen *seen);

@@ -30,7 +30,7 @@ enum {
 };
 
 static const struct {
-    const char *prefix; /* Of the incident's id. */
+    const char *prefix; /* The prefix of the incident's id. */
     const char *kind;   /* CRM_alert_kind. */
     uint32_t kinds;     /* Which selections of an alert match. */
     enum mu_alert_severity severity;
@@ -49,7 +49,7 @@ struct update {
     struct mu_alert_incidents *incidents;
     const struct mu_alert_incident_input *input;
     const struct mu_alert_health *stand;
-    struct mu_arena *arena; /* Of the faults. */
+    struct mu_arena *arena; /* The arena of the faults. */
     struct mu_arena *scratch;
     MU_VEC(struct mu_alert_event) events;
     struct mu_index subjects[MU_ALERT_FAULT_TYPES_COUNT]; /* Of the first 'indexed' faults. */
@@ -140,7 +140,7 @@ mu_alert_incident_owner(const struct mu_state *state)
     return choose_owner(state, has_active_member(state));
 }
 
-/* Whoever removes a fault and then looks for one resets 'indexed'. */
+/* After removing a fault, reset 'indexed' before the next lookup. */
 static struct mu_alert_fault *
 find_fault(struct update *update, enum mu_alert_fault_type type, const char *subject)
 {

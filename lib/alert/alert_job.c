@@ -23,7 +23,7 @@ enum {
 struct update {
     struct mu_alert_jobs *jobs;
     const struct mu_alert_incident_input *input;
-    struct mu_arena *arena; /* Of what is tracked. */
+    struct mu_arena *arena; /* The arena of what is tracked. */
     struct mu_arena *scratch;
     bool is_changed;
     MU_VEC(struct mu_alert_event) events;

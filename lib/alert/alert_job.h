@@ -42,7 +42,7 @@ struct mu_alert_jobs {
     struct mu_instant reported; /* When the last such message was due. */
 };
 
-/* Returns what this node must send. '*ret_is_changed' tells whether 'jobs' must be saved. Call
+/* Returns what this node must send. '*ret_is_changed' indicates whether 'jobs' must be saved. Call
  * it about once a second. */
 struct mu_alert_events mu_alert_job_update(struct mu_alert_jobs *jobs,
                                            const struct mu_alert_incident_input *input,

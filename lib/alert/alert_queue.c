@@ -19,10 +19,10 @@ enum { FORMAT_VERSION = 1, TIMEOUT_MS = 30000 };
 
 static const char default_format[] = "%H:%M:%S.%06N";
 
-/* What programs look at to learn what they may expect. */
+/* Alert agents check this version for the features that they need. */
 static const char peer_version[] = "2.1.5";
 
-/* What an event is told with. */
+/* The context in which an event is delivered. */
 struct delivery {
     struct mu_alert_queue *queue;
     const struct mu_alert_event *event;
@@ -284,7 +284,8 @@ alert_enqueue(struct delivery *delivery, const struct mu_config_alert *alert)
     }
 }
 
-/* Tells 'events' to all who want them. Returns how many runs had no room. */
+/* Enqueues 'events' for all alerts that select them. Returns the number of runs dropped because the
+ * queue is full. */
 static uint32_t
 events_enqueue(struct delivery *delivery, const struct mu_state *state,
             struct mu_alert_events events)

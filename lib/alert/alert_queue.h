@@ -4,11 +4,10 @@
 
 /* Alert queue: holds the alerts that this node has yet to deliver.
  *
- * Turns events into runs of alert programs: one for each alert that wants the event
- * and each of its recipients, in the order of the configuration. A recipient gets either
- * events or the reports of incidents (alert_incident.h). What was seen and
- * what is still to be run are one record: whoever keeps its bytes whenever it has
- * changed loses no event and has none twice, whenever it ends.
+ * Turns events into runs of alert programs: one for each alert that selects the event and each of
+ * its recipients, in the order of the configuration. A recipient gets either events or the reports
+ * of incidents (alert_incident.h). What was seen and what is still to be run are one record: if the
+ * caller saves it after each change, a crash neither loses nor repeats an event.
  *
  * Invariant: runs are in the order of their numbers, which only grow. */
 
@@ -31,35 +30,35 @@ struct mu_alert_queue {
     struct mu_alert_seen seen;
     struct mu_alert_incidents incidents;
     struct mu_alert_jobs jobs;
-    uint64_t sequence;    /* Of the newest event on this node. */
+    uint64_t sequence;    /* The sequence of the newest event on this node. */
     uint64_t next_number; /* Of a run. */
     struct mu_alert_run *runs;
     uint32_t runs_count;
     uint32_t runs_capacity;
 };
 
-/* So many runs may wait. */
+/* Maximum number of queued runs. */
 enum { MU_ALERT_RUNS_MAX = 10000 };
 
-/* What the events of a look need to be told. */
+/* The node and the time that are passed with the events of one scan. */
 struct mu_alert_context {
     uint32_t node_id; /* Ours. */
     int64_t wall_ms;
-    const struct mu_zone *zone; /* Of this machine. */
+    const struct mu_zone *zone; /* The zone of this machine. */
     struct mu_instant now;      /* Of the boot-time clock. */
 };
 
 /* Makes 'queue' empty; it grows on 'arena', which is reset. */
 void mu_alert_queue_init(struct mu_alert_queue *queue, struct mu_arena *arena);
 
-/* Looks at 'state' and adds the runs of what is new. Returns how many had no room
- * any more and are lost. '*ret_is_changed' tells whether anything was seen. */
+/* Enqueues runs for the new events in 'state'. Returns the number dropped because the queue is
+ * full. Sets '*ret_is_changed' if anything was detected. */
 uint32_t mu_alert_queue_add_events(struct mu_alert_queue *queue,
                              const struct mu_state *state,
                              const struct mu_alert_context *moment,
                              struct mu_arena *scratch, bool *ret_is_changed);
 
-/* The same for how things stand. */
+/* The same for the cluster's health. */
 uint32_t mu_alert_queue_compare(struct mu_alert_queue *queue,
                                 const struct mu_state *state,
                                 const struct mu_alert_health *health,
@@ -76,8 +75,8 @@ uint32_t mu_alert_queue_wait(struct mu_alert_queue *queue, const struct mu_state
                              const char *awaited, const struct mu_alert_context *moment,
                              struct mu_arena *scratch);
 
-/* Adds the runs of a test: each recipient of the alert 'id' (null: of all) is told
- * that the node of 'moment' is a member, which it is. Returns how many there are. */
+/* Adds the runs of a test: each recipient of the alert 'id' (null: of all) is notified that the
+ * node of 'moment' is a member, which it is. Returns the number of runs. */
 uint32_t mu_alert_queue_test(struct mu_alert_queue *queue,
                              const struct mu_state *state, const char *id,
                              const struct mu_alert_context *moment,
@@ -86,12 +85,12 @@ uint32_t mu_alert_queue_test(struct mu_alert_queue *queue,
 /* Removes a run that has been; unknown numbers are ignored. */
 void mu_alert_queue_remove(struct mu_alert_queue *queue, uint64_t number);
 
-/* Returns the book as bytes on 'arena'. */
+/* Encodes the queue on 'arena'. */
 struct mu_span mu_alert_queue_encode(struct mu_alert_queue *queue,
                                      struct mu_arena *arena);
 
-/* Replaces the book by what 'bytes', which may lie anywhere but on its own arena,
- * say. -EBADMSG when they are none; it is then empty. */
+/* Replaces the queue with the decoded 'bytes', which must not be on its own arena. Returns -EBADMSG
+ * and leaves it empty if they are invalid. */
 MU_NODISCARD int mu_alert_queue_decode(struct mu_alert_queue *queue,
                                        struct mu_span bytes);
 

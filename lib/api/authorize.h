@@ -24,7 +24,7 @@ struct mu_authorize_client {
     struct mu_acl_view *view;     /* Null: the client is not restricted. */
 };
 
-/* Tells whether enable-acl is true in 'state', which has a configuration. */
+/* Returns whether enable-acl is true in 'state', which has a configuration. */
 bool mu_authorize_has_acls(const struct mu_state *state);
 
 enum mu_authorize_scope {
@@ -65,7 +65,7 @@ MU_NODISCARD int mu_authorize_change(const struct mu_authorize_client *client,
 MU_NODISCARD int mu_authorize_job_change(const struct mu_api_credentials *who,
                                          struct mu_errbuf *err);
 
-/* Tells whether 'who' has the rights of the owner of 'job', such as reading its output. */
+/* Returns whether 'who' has the rights of the owner of 'job', such as reading its output. */
 bool mu_authorize_is_job_owner(const struct mu_api_credentials *who,
                                const struct mu_job *job);
 

@@ -23,8 +23,7 @@
 
 enum { MU_API_USER_SIZE = 64, MU_API_CAUSE_SIZE = 96 };
 
-/* Who is asking, as the kernel says. Clients that may not even read never get
- * here. */
+/* The socket credentials of a client. Clients without read access are rejected earlier. */
 struct mu_api_credentials {
     uint32_t uid;
     uint32_t gid;

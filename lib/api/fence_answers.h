@@ -2,10 +2,9 @@
 #ifndef MU_API_FENCE_ANSWERS_H
 #define MU_API_FENCE_ANSWERS_H
 
-/* Fence answers: could each node be fenced, by what its devices have said?
+/* Fence answers: determines from the devices' replies whether each node could be fenced.
  *
- * The nodes ask their devices, see fence_check.h; here it is judged what the
- * answers of all of them mean together. */
+ * The nodes query their devices (fence_check.h); this module combines the results. */
 
 #include <jansson.h>
 

@@ -21,7 +21,7 @@ static const int64_t RETRY_DELAY_MS_MAX = INT64_C(30) * 24 * 60 * 60 * 1000;
 /* A name that is derived from a command is cut to this length, if it is too long. */
 enum { DERIVED_NAME_LENGTH = 64 };
 
-/* A submission while it is read: the first thing that is wrong is told. */
+/* A submission being parsed. Only the first error is reported. */
 struct form {
     json_t *json;
     struct mu_arena *arena;
@@ -378,7 +378,7 @@ form_check_names(struct form *form)
     }
 }
 
-/* Only root may submit for somebody else. */
+/* Only root may submit for another user. */
 static void
 form_user(struct form *form, const struct mu_api_credentials *credentials,
           struct mu_job *job, struct mu_job_spec *spec)

@@ -4,8 +4,7 @@
 
 /* Job request: decodes a JSON request about jobs.
  *
- * Shared by the daemon, which has it carried out, and by tools that show what would
- * come of it. */
+ * Shared by the daemon, which executes it, and by tools that preview it. */
 
 #include <jansson.h>
 
@@ -16,8 +15,8 @@
 
 struct mu_state;
 
-/* Turns 'request', a submission or a word about a job as in muster-api(7), into an entry
- * on 'arena'. 0 or negative errno with a sentence. */
+/* Turns 'request', a submission or a control request as in muster-api(7), into an entry on 'arena'.
+ * 0 or negative errno with a message. */
 MU_NODISCARD int mu_job_request_read(const json_t *request,
                                      const struct mu_api_credentials *credentials,
                                      struct mu_arena *arena,

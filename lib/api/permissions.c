@@ -29,7 +29,7 @@ static const struct {
 /* An element that a change would write. */
 struct probe {
     const char *key;
-    const char *name; /* Of the resource or node; null for the cluster. */
+    const char *name; /* The name of the resource or node; null for the cluster. */
     const struct mu_doc_element *element;
     const struct mu_doc_element *created; /* Null, or an element that must be created first. */
 };
@@ -260,7 +260,7 @@ value_make(const struct evaluation *work, const char *key, const char *request)
     if (json_object_get(work->denied, key)) {
         return json_array_size(names) > 0 ? json_incref(names) : json_false();
     }
-    /* Without an object to judge by, only an unrestricted client gets a change. */
+    /* Without an object to check, only an unrestricted client gets a change. */
     return json_boolean(names || !work->client->view ||
                         !mu_names_is_among(request, "config cleanup fence"));
 }

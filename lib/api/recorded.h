@@ -11,7 +11,7 @@
 /* Strings are borrowed from the request and the client. */
 struct mu_recorded_query {
     int64_t wall_ms;
-    const char *name;   /* Of the request to answer; see recording/past.h. */
+    const char *name;   /* The name of the request to answer; see recording/past.h. */
     const char *user;   /* Null: root. */
     bool hides_secrets;
 };

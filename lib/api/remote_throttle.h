@@ -2,7 +2,7 @@
 #ifndef MU_API_REMOTE_THROTTLE_H
 #define MU_API_REMOTE_THROTTLE_H
 
-/* Remote pace: limits how fast a remote node changes the status.
+/* Remote throttle: limits how fast a remote node changes the status.
  *
  * Each change discards the plan that the coordinator is computing. A node that sent changes faster
  * than plans are made would therefore stop all fencing and recovery.

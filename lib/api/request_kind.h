@@ -58,7 +58,7 @@ MU_NODISCARD int mu_request_kind_find(const json_t *request,
 /* Returns the kind of the request in the JSON text 'request', or null if it has none. */
 const struct mu_request_kind *mu_request_kind_parse(const char *request);
 
-/* Tells whether a remote node may send a request again when its response is lost. The only jobs
+/* Returns whether a remote node may send a request again when its response is lost. The only jobs
  * that it submits have a due time, which is accepted once. Null is accepted. */
 bool mu_request_kind_is_repeatable(const struct mu_request_kind *kind);
 

@@ -41,7 +41,7 @@ mu_response_hello(const json_t *request, const struct mu_api_credentials *who,
     return 0;
 }
 
-/* What JSON has another word for; XML holds no other control characters. */
+/* Returns the JSON escape of a character; XML contains no other control characters. */
 static char
 escape_of(unsigned char c)
 {

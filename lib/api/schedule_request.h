@@ -13,11 +13,11 @@
 
 /* Who submits, and for where. Strings are never null. */
 struct mu_schedule_origin {
-    const char *id;       /* Of the resource. */
+    const char *id;       /* The id of the resource. */
     const char *series;   /* 'id', or ID@NODE for an instance of a clone. */
     const char *resource; /* The job runs only where this resource is active; or empty. */
     const char *node;     /* The job runs only there; or empty. */
-    uint32_t uid;         /* Of the schedule's user. */
+    uint32_t uid;         /* The uid of the schedule's user. */
 };
 
 /* Returns the origin of schedule 'id'. 'clone_node' is empty unless it is cloned. */

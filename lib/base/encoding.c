@@ -80,8 +80,7 @@ is_compressed(struct mu_span text)
     return false;
 }
 
-/* Tells whether the next eight bytes are all plain letters and signs, as nearly all of
- * a configuration is. */
+/* Returns whether the next eight bytes are printable ASCII, as nearly all of a configuration is. */
 static bool
 is_printable_block(const unsigned char *text)
 {

@@ -2,9 +2,7 @@
 #ifndef MU_BASE_OVERLAP_H
 #define MU_BASE_OVERLAP_H
 
-/* Overlap: how much do two texts share at their ends?
- *
- * It knows nothing of lines or characters. */
+/* Overlap: finds the common prefix and suffix of two byte strings. */
 
 #include <stddef.h>
 

@@ -2,9 +2,9 @@
 #ifndef MU_BASE_ROWS_H
 #define MU_BASE_ROWS_H
 
-/* Rows: room for one more in an array on an arena whose count and capacity are
- * members of their own, as wire/archive.h visits them. It grows by doubling; the old
- * storage stays in the arena. Where nothing is archived, a vec.h is shorter. */
+/* Rows: reserves space for one more item in an array on an arena whose count and capacity are
+ * separate fields, as wire/archive.h visits them. It grows by doubling; the old storage stays in
+ * the arena. Where nothing is archived, a vec.h is shorter. */
 
 #include <stddef.h>
 #include <stdint.h>

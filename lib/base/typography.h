@@ -2,11 +2,10 @@
 #ifndef MU_BASE_TYPOGRAPHY_H
 #define MU_BASE_TYPOGRAPHY_H
 
-/* Typography: characters that look like those of the language, or like nothing
- * at all, and are others.
+/* Typography: detects invisible characters, and look-alikes of the crm language's syntax.
  *
- * Web pages, mails and word processors put them in place of what was typed. It
- * does not know where in a text they are allowed. */
+ * Web pages, mail programs and word processors substitute them for typed characters. The caller
+ * decides where they are allowed. */
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,7 +20,7 @@ enum mu_typography_kind {
     MU_TYPOGRAPHY_WIDE,     /* An ASCII character in full width. */
     MU_TYPOGRAPHY_LIGATURE, /* Letters of ours in one character. */
     MU_TYPOGRAPHY_ELLIPSIS,
-    MU_TYPOGRAPHY_LOST, /* What a converter did not know. */
+    MU_TYPOGRAPHY_LOST, /* A converter's replacement character. */
 };
 
 struct mu_typography {
@@ -32,11 +31,11 @@ struct mu_typography {
     const char *plain; /* What to type instead, or null. */
 };
 
-/* Tells whether such a character is at 'text', and which. */
+/* Returns whether such a character is at 'text', and which. */
 bool mu_typography_detect(const char *text, size_t size,
                         struct mu_typography *ret_found);
 
-/* Tells whether the character 'found' at 'at', in a quoted value of the word
+/* Returns whether the character 'found' at 'at', in a quoted value of the word
  * that begins at 'start', is probably a slip. */
 bool mu_typography_is_suspicious(const char *start, const char *at,
                                const struct mu_typography *found);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The library for programs of others: what muster itself asks with, behind names that
- * stay. A 'struct muster_value' is a value of jansson, which nobody outside sees. */
+/* The public client library: the connection code of muster behind a stable interface. A 'struct
+ * muster_value' is an opaque Jansson value. */
 
 #include "muster/client.h"
 
@@ -19,7 +19,7 @@ struct muster {
     char text[TEXT_SIZE];      /* About the newest error. */
 };
 
-/* Nobody but us knows what is in it. */
+/* Opaque to callers. */
 struct muster_value {
     json_t json;
 };

@@ -24,7 +24,7 @@ enum {
     JOIN_PAUSE_MS = 50,
 };
 
-/* An event that came while a response was waited for. */
+/* An event that arrived while waiting for a response. */
 struct waiting_event {
     struct waiting_event *next;
     char *json;
@@ -211,8 +211,7 @@ connection_error(int error, struct mu_errbuf *err)
     return error;
 }
 
-/* Sends everything. -ECONNRESET when the daemon closed; it may have said why
- * before. */
+/* Sends everything. -ECONNRESET when the daemon closed; it might have sent the reason first. */
 static int
 send_all(struct mu_connection *connection, const void *data, size_t size,
          int64_t deadline_ms)
@@ -362,7 +361,7 @@ mu_connection_request_bytes(struct mu_connection *connection, const char *json,
     if (!error) {
         error = send_all(connection, json, size, deadline_ms);
     }
-    /* Whoever was refused learns it by reading, not by writing. */
+    /* A refused client finds the reason in the response. */
     if (error && error != -ECONNRESET) {
         return connection_error(error, err);
     }

@@ -12,7 +12,7 @@ static const struct {
     const char *type;
     const char *name;         /* Parameter or meta attribute. */
     const char *value;        /* When it is not set. */
-    const char *harmful;      /* Values, separated by blanks; of a path its end. */
+    const char *harmful;      /* Space-separated values; for a path, its suffix. */
     const char *consequence;
     const char *remedy;
     bool is_meta;
@@ -63,7 +63,7 @@ ignored_warn(const struct mu_params_context *context, const char *op_name,
     }
 }
 
-/* What on-fail=ignore costs where a service is to end, and where it does not hold. */
+/* Warns where on-fail=ignore is risky or has no effect. */
 static void
 ignored_check(const struct mu_params_context *context, struct mu_report *report)
 {

@@ -2,10 +2,9 @@
 #ifndef MU_CRM_AGENT_CHECK_H
 #define MU_CRM_AGENT_CHECK_H
 
-/* Agent check: which settings of an agent, or of its operations, cost data or writes at
- * a failover?
+/* Agent check: finds settings of an agent or its operations that lose data or writes in a failover.
  *
- * What meta-data cannot say of an agent is in one table here. */
+ * One table has the facts that agent metadata cannot express. */
 
 #include <stdint.h>
 

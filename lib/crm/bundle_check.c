@@ -198,7 +198,7 @@ contents_check(const struct check *check)
     }
 }
 
-/* Tells whether 'id' has the form of the id of a part of the bundle. */
+/* Returns whether 'id' has the form of the id of a part of the bundle. */
 static bool
 is_part_id(const struct check *check, const char *id)
 {

@@ -16,7 +16,7 @@ is_mandatory_colocation(const struct mu_config_colocation *one)
            abs(one->score) >= MU_SCORE_INFINITY;
 }
 
-/* Whoever depends on whom: they are on one node, or they are not. */
+/* The direction is irrelevant: two resources either share a node or do not. */
 static void
 colocations_check(const struct mu_config *config, struct mu_report *report)
 {

@@ -2,11 +2,10 @@
 #ifndef MU_CRM_CONTRADICTION_CHECK_H
 #define MU_CRM_CONTRADICTION_CHECK_H
 
-/* Opposite check: which two constraints cannot both be kept?
+/* Contradiction check: finds pairs of constraints that cannot both be satisfied.
  *
- * One wants two resources on the same node and another never, or each of the
- * two has to wait for the other. Only constraints of two resources are
- * compared; longer loops are told by the planner. */
+ * These are a mandatory colocation with a mandatory anti-colocation, and two opposite orderings.
+ * Only constraints between two resources are compared; the scheduler reports longer cycles. */
 
 #include "crm/report.h"
 #include "model/config.h"

@@ -18,8 +18,8 @@ is_unconditional(const struct mu_config_block *block)
            (block->score == 0 || block->score == MU_SCORE_INFINITY);
 }
 
-/* Tells whether 'pair' is 'option' with another value than 'first'. One name in
- * several sets of a resource, which has an owner, is told with these sets. */
+/* Returns whether 'pair' is 'option' with another value than 'first'. One name in several sets of a
+ * resource, which has an owner, is reported with these sets. */
 static bool
 has_conflicting_value(const struct mu_option *option, const char *owner,
          const struct mu_pair *first, const struct mu_pair *pair)
@@ -37,8 +37,7 @@ set_noun(enum mu_option_scope scope)
                                          : "rsc_defaults set";
 }
 
-/* Tells of two values of an option; 'first' comes before 'second' in the order
- * of precedence. */
+/* Reports two values of an option; 'first' comes before 'second' in the order of precedence. */
 static void
 pair_check(struct mu_report *report, const struct mu_option *option,
            const char *owner, struct place first, struct place second)

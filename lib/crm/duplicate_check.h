@@ -2,11 +2,10 @@
 #ifndef MU_CRM_DUPLICATE_CHECK_H
 #define MU_CRM_DUPLICATE_CHECK_H
 
-/* Twin check: which options have two values, of which one counts?
+/* Duplicate check: finds options that are set twice with different values.
  *
- * An option may have an old name, and its sets may be several: both values are
- * in the configuration, and each looks as if it held. Sets with a rule or a
- * score are meant so. */
+ * An option can appear under its old name or in several sets, and only one value takes effect. Sets
+ * with a rule or a score are intentional, and are not reported. */
 
 #include "crm/report.h"
 #include "model/config.h"

@@ -9,7 +9,7 @@
 #include "model/lease_agent.h"
 #include "model/witness.h"
 
-/* Errors are only counted here: the caller looks at the report. */
+/* Errors are only counted here: the caller reads the report. */
 #define refuse(report, ...) (void)mu_report_error(report, MU_CODE_VALUE, NULL, __VA_ARGS__)
 
 static void

@@ -10,7 +10,7 @@
 #include "crm/report.h"
 #include "model/config.h"
 
-/* Tells whether a warning of the reader is about a connection, a guest node or a bundle that
+/* Returns whether a warning of the reader is about a connection, a guest node or a bundle that
  * cannot be run as it is written. */
 bool mu_remote_check_refuses(const struct mu_config *config,
                              const struct mu_diagnostic *warning);

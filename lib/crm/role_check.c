@@ -16,7 +16,7 @@ struct check {
     struct mu_report *report;
 };
 
-/* Tells whether the operation recurs, and in which role. */
+/* Returns whether the operation recurs, and in which role. */
 static bool
 role_of(const struct check *check, uint32_t index,
         const struct mu_config_op *op, enum mu_role *ret_role)
@@ -98,7 +98,7 @@ promotable_ops_check(const struct check *check, uint32_t index)
     }
 }
 
-/* Tells whether a set of meta attributes asks for the role Promoted. */
+/* Returns whether a set of meta attributes asks for the role Promoted. */
 static bool
 wants_promoted(const struct mu_config_block *block)
 {

@@ -2,12 +2,11 @@
 #ifndef MU_CRM_ROLE_CHECK_H
 #define MU_CRM_ROLE_CHECK_H
 
-/* Role check: what asks for a role that its resource never has, and which role
- * does nobody watch?
+/* Role check: finds references to a role that a resource never has, and unmonitored roles.
  *
- * Only what is in a promotable clone or bundle is promoted. A monitor for that
- * role of anything else never runs, and a constraint on it binds nothing:
- * nobody would notice before the service has failed. */
+ * Only resources in a promotable clone or bundle are promoted. For any other resource, a monitor of
+ * that role never runs and a constraint on it has no effect, which would go unnoticed until the
+ * service fails. */
 
 #include <stdbool.h>
 #include <stdint.h>

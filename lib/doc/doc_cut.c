@@ -37,7 +37,7 @@ tag_end(struct mu_span text, size_t at)
     return 0;
 }
 
-/* Goes behind the next tag. False: there is none, or something else. */
+/* Skips the next tag. Returns false if no tag follows. */
 static bool
 tag_skip(struct mu_span text, struct place *place)
 {

@@ -2,19 +2,17 @@
 #ifndef MU_DOC_CUT_H
 #define MU_DOC_CUT_H
 
-/* Cut: what of two texts has to be read to know how their documents differ?
+/* Doc cut: reduces two XML documents to the part in which they differ, before parsing.
  *
- * Bytes that are the same at the beginning and at the end are the same objects. It
- * knows elements only by how deep they are, and leaves a text with anything but
- * elements in it as it is. */
+ * A common prefix and suffix contain the same objects. Only the nesting depth is tracked; a
+ * document that contains anything but elements is not reduced. */
 
 #include "base/arena.h"
 #include "base/span.h"
 
-/* Takes out of the texts of two documents what both have in the section (a child of the
- * root) where they differ, and all other sections: children of that section are left, whole
- * ones, in documents of the same form on 'arena'. Changes nothing when there is no such
- * section. */
+/* Reduces two documents to the differing children of the one section (a child of the root) in which
+ * they differ. The results are documents of the same form, on 'arena'. Changes nothing if there is
+ * no such section. */
 void mu_doc_cut(struct mu_arena *arena, struct mu_span *before, struct mu_span *after);
 
 #endif /* MU_DOC_CUT_H */

@@ -2,7 +2,7 @@
 #ifndef MU_DOC_DOC_MATCH_H
 #define MU_DOC_DOC_MATCH_H
 
-/* Doc match: which elements of two documents correspond, and are they equal? */
+/* Doc match: pairs and compares the elements of two documents. */
 
 #include "doc/doc.h"
 
@@ -12,11 +12,11 @@ const struct mu_doc_element *
 mu_doc_match_counterpart(const struct mu_doc_element *parent,
                   const struct mu_doc_element *element);
 
-/* Tells whether two elements have the same attributes, in any order. */
+/* Returns whether two elements have the same attributes, in any order. */
 bool mu_doc_match_attributes(const struct mu_doc_element *a,
                              const struct mu_doc_element *b);
 
-/* Tells whether two trees are equal, comments included; null equals only null.
+/* Returns whether two trees are equal, comments included; null equals only null.
  * With 'is_ordered', the order of attributes counts. */
 bool mu_doc_match_trees(const struct mu_doc_element *a,
                         const struct mu_doc_element *b, bool is_ordered);

@@ -2,31 +2,29 @@
 #ifndef MU_DOC_DOC_PATCH_H
 #define MU_DOC_DOC_PATCH_H
 
-/* Doc patch: what leads from one document to another?
+/* Doc patch: creates and applies the differences between two documents.
  *
- * A patch is a <diff format="2"> of <change> elements, as tools for Pacemaker
- * exchange them: delete, modify, create and move, each with the path of an
- * element. Elements are the same if their names and ids are, and their numbers
- * among those of this name and id; positions count the elements of a parent as
- * they stand in the end. Comments and texts are left alone.
+ * A patch is a <diff format="2"> of <change> elements, as tools for Pacemaker exchange them:
+ * delete, modify, create and move, each with the path of an element. Elements are the same if their
+ * names and ids are, and their numbers among those of this name and id; positions count the
+ * elements of a parent as they stand in the end. Comments and texts are ignored.
  *
- * The "exact" functions write and read patches as crm_diff does: comments are
- * compared and count in positions, and the order of attributes is kept. */
+ * The "exact" functions write and read patches as crm_diff does: comments are compared and count in
+ * positions, and the order of attributes is kept. */
 
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "doc/doc.h"
 
-/* Returns the patch from one document to the other, or null when they say the
- * same. The caller frees it. */
+/* Returns the patch from one document to the other, or null when they are equivalent. The caller
+ * frees it. */
 struct mu_doc *mu_doc_patch_make(struct mu_arena *arena,
                                  const struct mu_doc *from,
                                  const struct mu_doc *to);
 
-/* Changes 'doc' as 'patch' says. -EBADMSG when it is no such patch, -ENOENT
- * when it speaks of an element that is not there; 'doc' is then half changed.
- */
+/* Applies 'patch' to 'doc'. Returns -EBADMSG if the patch is invalid, or -ENOENT if it refers to a
+ * missing element; 'doc' is then partly changed. */
 MU_NODISCARD int mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc,
                                     const struct mu_doc *patch,
                                     struct mu_errbuf *err);

@@ -42,7 +42,7 @@ element_find(struct mu_arena *arena, struct mu_doc *doc, struct mu_doc_path_find
     }
     if (found.count == 0 &&
         mu_text_equal_or_null(mu_doc_get(change, "operation"), "delete")) {
-        return 0; /* What is not there is deleted already. */
+        return 0; /* A missing element counts as deleted. */
     }
     if (found.count == 0) {
         mu_errbuf_set(err, "element %s not found", path);
@@ -157,7 +157,7 @@ step_place(const struct step *step)
     }
 }
 
-/* By position; else as they were said. */
+/* Orders by position, then as in the patch. */
 static int
 step_cmp(const void *a, const void *b)
 {

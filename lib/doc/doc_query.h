@@ -35,7 +35,7 @@
 
 /* NOLINTEND(bugprone-macro-parentheses) */
 
-/* Tells whether the attribute 'name' is present and equal to 'value'. */
+/* Returns whether the attribute 'name' is present and equal to 'value'. */
 static inline bool
 mu_doc_has(const struct mu_doc_element *element, const char *name, const char *value)
 {

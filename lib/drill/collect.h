@@ -47,7 +47,7 @@ MU_NODISCARD int mu_drill_collect(struct mu_drill_collector *collector, const st
 /* Sends 'rows' to all members, and clears them. Without rows, this only checks the permission. */
 MU_NODISCARD int mu_drill_collect_publish(const struct mu_drill_io *io, json_t *rows);
 
-/* Tells whether a scheduled drill is due, given the summary of results.h and the time since this
+/* Returns whether a scheduled drill is due, given the summary of results.h and the time since this
  * node started the last one. */
 bool mu_drill_collect_is_due(const json_t *summary, int64_t interval_ms, int64_t rested_ms,
                              int64_t wall_ms);

@@ -339,7 +339,7 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
         *mu_drill_text(json_object_get(inventory, "validate-all "), "fault") != '\0';
     mounts_note(&evaluation, inventory);
     mounts_note(&evaluation, reference);
-    /* What could not be found on the active node was not looked for here. */
+    /* What could not be found on the active node was not checked here. */
     json_object_foreach(reference, key, own)
     {
         if (json_object_get(own, "skipped") && !json_object_get(inventory, key) &&

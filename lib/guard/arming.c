@@ -77,8 +77,8 @@ wait_ms(const struct mu_guard *guard)
            (device->is_unkept ? firing_ms + firing_ms / 8 : 0);
 }
 
-/* A disk or a witness that the node has given up might have missed the release. So the id
- * covers what tells them apart: the paths, and the key and address of the witness. */
+/* A disk or a witness that the node has given up might have missed the release. So the id covers
+ * what distinguishes them: the paths, and the key and address of the witness. */
 static struct mu_guard_binding
 binding_make(const struct mu_guard *guard)
 {
@@ -131,8 +131,8 @@ terms_follow(struct mu_guard *guard)
     mu_guard_holder_renew_now(guard);
 }
 
-/* musterd starts work without asking while the node is free and the guard is not connected,
- * so only a connected musterd can say whether the node holds any. */
+/* musterd starts work without asking while the node is free and the guard is not connected, so only
+ * a connected musterd can report whether the node holds any. */
 static bool
 may_bind(const struct mu_guard *guard)
 {
@@ -161,8 +161,8 @@ has_leaving_voter(const struct mu_guard *guard)
     return false;
 }
 
-/* Returns why the binding is to end, or null. A mere lack of grants is no reason: a node
- * that cannot hear its voters would tell them that it cannot be fenced. */
+/* Returns why the binding is to end, or null. A mere lack of grants is no reason: a node that
+ * receives nothing from its voters would announce to them that it cannot be fenced. */
 static const char *
 release_cause(const struct mu_guard *guard)
 {

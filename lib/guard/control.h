@@ -27,7 +27,7 @@ enum {
 };
 
 enum mu_guard_work {
-    MU_GUARD_WORK_UNKNOWN, /* The guard keeps what it was told before. */
+    MU_GUARD_WORK_UNKNOWN, /* The guard keeps the previous value. */
     MU_GUARD_WORK_NONE,    /* The node is proven to run nothing. */
     MU_GUARD_WORK_SOME,    /* The node runs something, or is about to. */
 };
@@ -35,7 +35,7 @@ enum mu_guard_work {
 /* A request to prove that another node has been reset, or has been empty, at some moment
  * after the request. */
 struct mu_guard_revocation {
-    uint64_t op_id; /* Another number starts the request anew. Never 0. */
+    uint64_t op_id; /* Another number restarts the request. Never 0. */
     uint32_t target_id;
     int64_t delay_ms; /* A target that still renews its lease is spared for so long. */
     int64_t least_ms; /* No proof is reported before this time has passed. */
@@ -45,8 +45,8 @@ struct mu_guard_revocation {
 struct mu_guard_order {
     uint64_t number; /* The report that answers this order echoes it. */
 
-    /* False while musterd has no quorate view: the guard then keeps the fields from here
-     * to 'action' as it was told before, and 'may_drop' counts as false. */
+    /* False while musterd has no quorate view: the guard then keeps the fields from here to
+     * 'action' unchanged, and 'may_drop' counts as false. */
     bool has_policy;
     struct mu_guard_terms terms; /* Without voters: self-fencing is off. */
     bool is_wanted;              /* This node is to be armed. If not, it still votes. */
@@ -118,11 +118,11 @@ MU_NODISCARD bool mu_guard_decode_order(struct mu_span bytes, struct mu_arena *a
 MU_NODISCARD bool mu_guard_decode_report(struct mu_span bytes, struct mu_arena *arena,
                                          struct mu_guard_report *ret_report);
 
-/* Tells whether the guard's record, as it is on disk, binds this node. If it does, or if
+/* Returns whether the guard's record, as it is on disk, binds this node. If it does, or if
  * it is unreadable, musterd starts no work while the guard does not answer. */
 bool mu_guard_is_record_bound(struct mu_span record);
 
-/* Tells whether the record shows that the node is to be armed, so that the watchdog is the
+/* Returns whether the record shows that the node is to be armed, so that the watchdog is the
  * guard's. */
 bool mu_guard_is_record_wanted(struct mu_span record, struct mu_arena *arena);
 

@@ -4,9 +4,9 @@
 
 /* Disk I/O: one exchange between the guard and a shared disk.
  *
- * The guard decides what is written. Whoever performs the request first writes, then
- * reads, and bypasses every cache. A disk has at most one request in progress, and the
- * result of one that hangs comes late or never.
+ * The guard decides what is written. The adapter first writes, then reads, and bypasses every
+ * cache. A disk has at most one request in progress, and the result of one that hangs comes late or
+ * never.
  *
  * Invariant: a result without a fault means that every write has reached the disk, and that
  * everything in it was read after the request was made. */
@@ -28,7 +28,7 @@ enum mu_guard_pill {
 
 /* The terms by which a node is bound, as its voters and its disks record them. */
 struct mu_guard_binding {
-    uint64_t id;     /* Of all that decides when its lease expires; 0: it is not bound. */
+    uint64_t id;     /* The id of all that decides when its lease expires; 0: it is not bound. */
     uint64_t set_id; /* See mu_guard_set_id(). */
     int64_t wait_ms;
 };

@@ -95,9 +95,9 @@ enum mu_guard_effect_type {
     MU_GUARD_EFFECT_FEED,
     MU_GUARD_EFFECT_STOP,  /* Stop the watchdog and keep the device open. */
     MU_GUARD_EFFECT_CLOSE, /* Stop the watchdog and close the device. */
-    MU_GUARD_EFFECT_RESET, /* End this boot now; 'reset.cause' says why. */
+    MU_GUARD_EFFECT_RESET, /* Reset the node now, for the reason 'reset.cause'. */
     /* 'text' is why the node might be reset soon; null: the danger is over. Stored without
-     * blocking, it tells the next boot the cause. */
+     * blocking, it records the cause for the next boot. */
     MU_GUARD_EFFECT_DANGER,
     MU_GUARD_EFFECT_DISK,
     MU_GUARD_EFFECT_REPORT, /* The report has changed; see mu_guard_make_report(). */
@@ -154,10 +154,10 @@ struct mu_instant mu_guard_deadline(const struct mu_guard *guard);
 void mu_guard_make_report(const struct mu_guard *guard, struct mu_arena *arena,
                           struct mu_guard_report *ret_report);
 
-/* Tells whether the guard has a key, and so needs its UDP port. */
+/* Returns whether the guard has a key, and so needs its UDP port. */
 bool mu_guard_is_listening(const struct mu_guard *guard);
 
-/* A witness has one guard for each key. Tells whether 'bytes' name the key of 'guard'. A
+/* A witness has one guard for each key. Returns whether 'bytes' name the key of 'guard'. A
  * datagram that names no known key can be given to any guard, which answers that the key
  * is wrong. */
 bool mu_guard_is_addressed(const struct mu_guard *guard, struct mu_span bytes);

@@ -45,7 +45,7 @@ struct mu_guard_keys {
 struct mu_guard_peer {
     uint32_t id;
     struct mu_guard_binding binding;
-    uint64_t version; /* Of the first record that has 'binding'. */
+    uint64_t version; /* The version of the first record that has 'binding'. */
     uint64_t session;
     uint64_t challenge; /* What the next session must echo. */
     int64_t stamp_ms;   /* Of its newest RENEW, on its own clock. */
@@ -85,7 +85,7 @@ struct mu_guard_holder {
     int64_t due_ms;    /* An extra round is due then. */
     int64_t hurry_ms;  /* Until then rounds are frequent. */
     bool is_in_danger;
-    uint64_t danger_id; /* A digest of what DANGER last said. */
+    uint64_t danger_id; /* A digest of the last DANGER text. */
     struct mu_guard_link links[MU_GUARD_VOTERS_MAX]; /* Indexed like the voters. */
 };
 
@@ -103,7 +103,7 @@ struct mu_guard_arming {
     int64_t asked_ms;     /* The outage that was asked for when the node bound itself. */
     int64_t outage_ms;    /* The same, or the watchdog's timeout if that is longer. */
     int64_t announced_ms; /* Renewals from then on carry the present announcement. */
-    uint64_t version;     /* BINDING: of the record that says so. */
+    uint64_t version;     /* BINDING: the version of the record with the binding. */
     bool is_suspended;    /* By a poison pill "exit". */
     struct mu_guard_terms terms; /* While FREE, those of the policy. */
 };
@@ -155,7 +155,7 @@ struct mu_guard_beat {
 
 /* A shared disk (disks.c). */
 struct mu_guard_disk {
-    uint64_t number;       /* Of the request in progress; 0: none. */
+    uint64_t number;       /* The number of the request in progress; 0: none. */
     int64_t submitted_ms;  /* Of that request. */
     bool is_beating;       /* That request writes a heartbeat. */
     bool is_clearing;      /* That request clears the mailbox. */
@@ -228,7 +228,7 @@ mu_guard_is_bound(const struct mu_guard *guard)
     return guard->arming.phase == MU_GUARD_BOUND || guard->arming.phase == MU_GUARD_RELEASING;
 }
 
-/* Tells whether the watchdog has to run. */
+/* Returns whether the watchdog has to run. */
 static inline bool
 mu_guard_needs_watchdog(const struct mu_guard *guard)
 {
@@ -264,7 +264,7 @@ void mu_guard_record_consider(struct mu_guard *guard);
 void mu_guard_keys_change(struct mu_guard *guard, struct mu_digest key);
 /* Returns null if this guard does not accept the key. */
 const struct mu_digest *mu_guard_keys_find(const struct mu_guard *guard, uint64_t key_id);
-/* Forgets the former key if no node needs it any more. */
+/* Discards the former key if no node needs it any more. */
 void mu_guard_keys_retire(struct mu_guard *guard);
 /* Returns a second key with which this holder addresses 'voter_id', or null. */
 const struct mu_digest *mu_guard_keys_alternate(const struct mu_guard *guard, uint32_t voter_id);
@@ -279,9 +279,9 @@ bool mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *
 void mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
                            struct mu_guard_entry *entry);
 void mu_guard_voter_clear_bindings(struct mu_guard *guard);
-/* Forgets the bindings of nodes that the policy does not name; another machine can get the id. */
+/* Discards the bindings of nodes that the policy does not name; another machine can get the id. */
 void mu_guard_voter_clear_unlisted(struct mu_guard *guard);
-/* Tells whether a holder might still depend on this voter. */
+/* Returns whether a holder might still depend on this voter. */
 bool mu_guard_voter_is_needed(const struct mu_guard *guard);
 
 /* holder.c */
@@ -302,16 +302,16 @@ int64_t mu_guard_holder_due_ms(const struct mu_guard *guard);
 int64_t mu_guard_holder_peers_ms(const struct mu_guard *guard);
 /* Returns the same for the voters or the disks, whichever is newer. */
 int64_t mu_guard_holder_granted_ms(const struct mu_guard *guard);
-/* Tells whether the lease would be renewed without leaving voters and without 'absent_id'. */
+/* Returns whether the lease would be renewed without leaving voters and without 'absent_id'. */
 bool mu_guard_holder_is_viable(const struct mu_guard *guard, uint32_t absent_id);
 
 /* arming.c */
 void mu_guard_arming_consider(struct mu_guard *guard);
-/* Returns what this node tells its voters and disks. */
+/* Returns what this node announces to its voters and disks. */
 struct mu_guard_binding mu_guard_arming_announcement(const struct mu_guard *guard);
 /* Returns the outage that the node is to survive. */
 int64_t mu_guard_arming_asked_ms(const struct mu_guard *guard);
-/* Tells whether the node is to be bound, as far as the policy goes. */
+/* Returns whether the node is to be bound, as far as the policy goes. */
 bool mu_guard_arming_is_wanted(const struct mu_guard *guard);
 /* Returns when the witness or the disks of a two-node cluster last granted; else now. */
 int64_t mu_guard_arming_third_voter_ms(const struct mu_guard *guard);
@@ -325,7 +325,7 @@ void mu_guard_watchdog_check(struct mu_guard *guard);
 void mu_guard_watchdog_test(struct mu_guard *guard);
 void mu_guard_watchdog_consider(struct mu_guard *guard);
 void mu_guard_watchdog_leave(struct mu_guard *guard);
-/* Tells whether a keepalive now would let the watchdog fire by 'deadline_ms'. */
+/* Returns whether a keepalive now would let the watchdog fire by 'deadline_ms'. */
 bool mu_guard_watchdog_fits(const struct mu_guard *guard, int64_t deadline_ms);
 int64_t mu_guard_watchdog_due_ms(const struct mu_guard *guard);
 

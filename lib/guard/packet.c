@@ -122,7 +122,7 @@ mu_guard_is_authentic(struct mu_span bytes, struct mu_digest key)
     }
     code = mu_digest_keyed(key, data, bytes.size - CODE_SIZE);
     mu_reader_init(&reader, (struct mu_span){data + bytes.size - CODE_SIZE, CODE_SIZE});
-    /* The time taken must not tell which half was wrong. */
+    /* The time taken must not reveal which half was wrong. */
     difference = code.high ^ mu_reader_u64(&reader);
     difference |= code.low ^ mu_reader_u64(&reader);
     return difference == 0;

@@ -34,10 +34,10 @@ enum mu_guard_ask {
     MU_GUARD_ASK_IF_EXPIRED, /* Block it once its last grant has expired. */
     MU_GUARD_ASK_IF_STEADY,  /* Block it also if it has renewed its lease without a gap. */
     MU_GUARD_ASK_BLOCK,
-    MU_GUARD_ASK_PROVEN,     /* Its lease has expired; tell it if it returns. */
+    MU_GUARD_ASK_PROVEN,     /* Its lease has expired; notify it if it returns. */
 };
 
-/* What a REPLY says about it. From RENEWING on, each is closer to a proof. */
+/* The answer in a REPLY. From RENEWING on, each is closer to a proof. */
 enum mu_guard_answer {
     MU_GUARD_NO_ANSWER,
     MU_GUARD_NOT_BOUND,
@@ -89,7 +89,7 @@ struct mu_span mu_guard_encode_packet(struct mu_guard_packet *packet, struct mu_
 /* Decodes 'bytes' without authenticating them. */
 MU_NODISCARD bool mu_guard_decode_packet(struct mu_span bytes, struct mu_guard_packet *ret_packet);
 
-/* Tells whether the sender of 'bytes' had 'key'. */
+/* Returns whether the sender of 'bytes' had 'key'. */
 bool mu_guard_is_authentic(struct mu_span bytes, struct mu_digest key);
 
 /* Appends the authentication code of what 'writer' holds. */

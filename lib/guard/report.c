@@ -173,7 +173,7 @@ unarmed_explain(const struct mu_guard *guard, struct mu_arena *arena)
     return "the node is being armed";
 }
 
-/* Tells whether the voters that answer would be blocking if this node did not break ties. */
+/* Returns whether the voters that answer would be blocking if this node did not break ties. */
 static bool
 lacks_tie_breaker(const struct mu_guard_terms *terms, const bool *answers)
 {

@@ -15,7 +15,7 @@
 /* An answer EXPIRED holds for so long after its request; less than the voter's block. */
 static const int64_t VALID_MS = MU_GUARD_BLOCK_MS - 100;
 static const int64_t GIVE_UP_MS = 2000;
-/* For so long after a proof the voters are told of it. */
+/* How long a proof is announced to the voters. */
 static const int64_t ANNOUNCE_MS = 500;
 static const int64_t STILL_MS = 3 * (int64_t)MU_GUARD_PERIOD_MS;
 /* A read that is to confirm a proof is awaited for so long; then another instant is tried. */

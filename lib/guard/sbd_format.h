@@ -63,7 +63,7 @@ uint32_t mu_sbd_locate(uint32_t index, enum mu_sbd_part part);
  * with a late watchdog. */
 struct mu_sbd_header mu_sbd_make_header(uint32_t sector_size, int64_t outage_ms);
 
-/* Tells whether the header's msgwait covers the reset of a node whose lease survives
+/* Returns whether the header's msgwait covers the reset of a node whose lease survives
  * 'outage_ms'. If not, 'err' has the arithmetic. */
 bool mu_sbd_check_msgwait(const struct mu_sbd_header *header, int64_t outage_ms,
                           enum mu_guard_timing timing, struct mu_errbuf *err);

@@ -19,7 +19,7 @@ enum { MU_SBD_WATCHDOG_MS_DEFAULT = 5000 };
 
 /* A string is empty if the file does not set it. */
 struct mu_sbd_settings {
-    const char *path; /* Of the file; null if there is none. */
+    const char *path; /* The path of the file; null if there is none. */
     char disks[MU_GUARD_DISKS_MAX][MU_GUARD_PATH_SIZE]; /* SBD_DEVICE, -d. */
     uint32_t disks_count;
     char watchdog[MU_GUARD_PATH_SIZE]; /* SBD_WATCHDOG_DEV, -w; empty also for /dev/null. */

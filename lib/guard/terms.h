@@ -93,17 +93,17 @@ const char *mu_guard_timing_name(enum mu_guard_timing timing);
 /* Returns the index of the voter with 'id', or -1. */
 int mu_guard_find_voter(const struct mu_guard_terms *terms, uint32_t id);
 
-/* Tells whether the marked voters can grant a lease. 'marks' is indexed like the voters. */
+/* Returns whether the marked voters can grant a lease. 'marks' is indexed like the voters. */
 bool mu_guard_is_majority(const struct mu_guard_terms *terms, const bool *marks);
 
-/* Tells whether every majority contains a marked voter. */
+/* Returns whether every majority contains a marked voter. */
 bool mu_guard_is_blocking(const struct mu_guard_terms *terms, const bool *marks);
 
 /* Returns how many of the disks grant a lease, and how many prove that it has expired. */
 uint32_t mu_guard_disks_to_grant(const struct mu_guard_terms *terms);
 uint32_t mu_guard_disks_to_prove(const struct mu_guard_terms *terms);
 
-/* Tells whether a lease can survive the loss of any other node. It cannot with one node,
+/* Returns whether a lease can survive the loss of any other node. It cannot with one node,
  * nor with two nodes that have neither a witness nor a disk. */
 bool mu_guard_has_third_voter(const struct mu_guard_terms *terms);
 
@@ -111,7 +111,7 @@ bool mu_guard_has_third_voter(const struct mu_guard_terms *terms);
  * number of disks. Never 0. */
 uint64_t mu_guard_set_id(const struct mu_guard_terms *terms);
 
-/* Tells whether two terms say the same. */
+/* Returns whether two terms are equal. */
 bool mu_guard_terms_equal(const struct mu_guard_terms *a, const struct mu_guard_terms *b);
 
 /* Copies only the part that is in use, so that unused pages stay unmapped. */

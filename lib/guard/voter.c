@@ -29,8 +29,8 @@ challenge_make(struct mu_guard *guard)
     return mu_digest_keyed(key, "", 0).low | 1;
 }
 
-/* A full table is one with many removed nodes. To forget a node is safe: it then counts as
- * not bound. */
+/* A full table is one with many removed nodes. Dropping a node is safe: it then counts as not
+ * bound. */
 struct mu_guard_peer *
 mu_guard_voter_add(struct mu_guard *guard, uint32_t id)
 {
@@ -207,7 +207,7 @@ mu_guard_voter_is_needed(const struct mu_guard *guard)
 {
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         const struct mu_guard_peer *peer = &guard->peers.items[i];
-        /* A voter that has just started has not heard from every holder yet. */
+        /* A voter that has just started has not received a packet from every holder yet. */
         int64_t last_received_ms = peer->last_received_ms != 0 ? peer->last_received_ms : guard->started_ms;
 
         if (mu_guard_is_fresh(guard, last_received_ms) && !peer->may_leave) {

@@ -15,7 +15,7 @@ enum {
     MICROS = 1000000,
 };
 
-/* What stands at one place of a calendar. */
+/* One field of a calendar expression. */
 struct field {
     const char *name;         /* In sentences. */
     const char *const *words; /* For 'first' and on; ended by null. Or null. */
@@ -47,10 +47,10 @@ static const struct field day_left_field = {"day from the end of the month", NUL
 static const struct field month_field = {"month", month_words, 1, 1, 12};
 static const struct field year_field = {"year", NULL, 0, MU_CALENDAR_YEAR_MIN,
                                         MU_CALENDAR_YEAR_MAX};
-/* 7 is Sunday, too, so that Friday to Sunday can be said. */
+/* 7 is Sunday, too, so that Friday to Sunday can be specified. */
 static const struct field weekday_field = {"day of the week", weekday_words, 0, 0, 7};
 
-/* What cron and systemd have names for. */
+/* The shorthands of cron and systemd. */
 static const struct {
     const char *word;
     const char *means;
@@ -606,7 +606,7 @@ mu_calendar_next_s(const struct mu_calendar *calendar, const struct mu_zone *zon
         }
         from_s = change_s;
     }
-    /* What a clock shows for the second time is over. */
+    /* A repeated local time is not due again. */
     while (at_s <= after_s) {
         wall_s = wall_find(calendar, wall_s + 1);
         if (wall_s == MU_CALENDAR_NEVER) {

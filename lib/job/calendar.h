@@ -2,16 +2,15 @@
 #ifndef MU_JOB_CALENDAR_H
 #define MU_JOB_CALENDAR_H
 
-/* Calendar: when is something due next?
+/* Calendar: parses calendar expressions and computes their next due time.
  *
- * Reads what people know from cron ("30 2 * * 1-5", "@daily") and from systemd
- * ("Mon..Fri 02:30", "*-*~1", "weekly"; see systemd.time(7)). It reads no clock and
- * no time zone: both are given. An expression that names its zone is read by due.h.
- * Due times are whole seconds; a fraction is dropped.
+ * Reads the syntax of cron ("30 2 * * 1-5", "@daily") and of systemd ("Mon..Fri 02:30", "*-*~1",
+ * "weekly"; see systemd.time(7)). It reads no clock and no time zone: both are given. An expression
+ * that names its zone is read by due.h. Due times are whole seconds; a fraction is dropped.
  *
- * Clocks that are changed: what is due at certain hours comes once, also when its
- * hour comes twice; when its hour is left out it comes right after the change. What
- * is due in every hour goes on as time does. */
+ * Daylight saving time: an expression with specific hours is due once in a repeated hour, and right
+ * after the change for a skipped hour. An expression that matches every hour follows elapsed
+ * time. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -51,12 +50,12 @@ struct mu_calendar {
                        begins with a star. */
 };
 
-/* Reads 'text'. 0, or -EBADMSG with a sentence; what never comes is refused. */
+/* Reads 'text'. 0, or -EBADMSG with a message; an expression that is never due is refused. */
 MU_NODISCARD int mu_calendar_read(const char *text,
                                   struct mu_calendar *ret_calendar,
                                   struct mu_errbuf *err);
 
-/* Tells whether a step exceeds its field, as 90 for the minute does. cron accepts it, but
+/* Returns whether a step exceeds its field, as 90 for the minute does. cron accepts it, but
  * it matches once an hour and not every 90 minutes. */
 bool mu_calendar_has_long_step(const struct mu_calendar *calendar);
 

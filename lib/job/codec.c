@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How jobs are written and read back. What is read may be anything: it is taken only
- * when all that job.h promises of a table holds.
+/* Encodes and decodes jobs. Input is untrusted: a table is accepted only if it satisfies all
+ * invariants of job.h.
  *
- * A record without options has the bytes of release 0.2. One with options says so by a
- * value that 0.2 never writes, and cannot read. */
+ * A record without options has the bytes of release 0.2. One with options is marked by a value that
+ * 0.2 never writes, and cannot read. */
 
 #include "base/limits.h"
 #include "base/panic.h"
@@ -69,7 +69,7 @@ visit_flags(struct mu_archive *archive, struct mu_job *job)
     job->has_options = (flags & OPTIONS) != 0;
 }
 
-/* What a submission says. */
+/* Visits the fields of a submission. */
 static void
 visit_submission(struct mu_archive *archive, struct mu_job *job)
 {
@@ -247,7 +247,7 @@ outcomes_are_valid(const struct mu_job *job)
            sums[MU_JOB_OUTCOME_CANCELLED] <= job->counts.cancelled;
 }
 
-/* Each part is in one place, as far as numbers tell. */
+/* Checks, by the counts, that each task is in exactly one state. */
 static bool
 job_is_valid(const struct mu_job *job)
 {

@@ -263,13 +263,13 @@ grant_apply(const struct mu_job_work *work, uint64_t epoch)
     if (!job || job->is_held || job->after_count > 0 ||
         jobs->runs_count >= MU_JOB_RUNS_MAX ||
         (job->at_once > 0 && job->running >= job->at_once)) {
-        return mu_job_done(); /* Something came between; the coordinator looks again. */
+        return mu_job_done(); /* The table has changed meanwhile; the coordinator reschedules. */
     }
     part = task_take(work, job, entry->part);
     if (part.count == 0) {
         return mu_job_done();
     }
-    /* Epochs are hundreds: there is room for more runs than can ever be. */
+    /* Epochs stay in the hundreds, so run numbers cannot run out. */
     if (jobs->next_run < epoch << 24) {
         jobs->next_run = epoch << 24;
     }
@@ -302,8 +302,8 @@ end_add(const struct mu_job_work *work, const struct mu_job_end *end)
     mu_job_finishes_add(work->finishes, work->scratch, mu_job_table_find(jobs, end->job), end);
 }
 
-/* What becomes of a part whose run has ended 'how'. Counted apart: it failed, its
- * node died, or it made room, which is nobody's fault. No outcome: it waits again. */
+/* Returns the outcome of a task whose run ended as 'how'. Failures, node losses and preemptions are
+ * counted separately. Without an outcome the task is requeued. */
 static enum mu_job_outcome
 task_outcome(const struct mu_job *job, struct mu_job_run *run, enum mu_job_end_cause how,
         int32_t rc)
@@ -320,11 +320,11 @@ task_outcome(const struct mu_job *job, struct mu_job_run *run, enum mu_job_end_c
         return job->is_once || run->losses >= MU_JOB_LOSSES_MAX ? MU_JOB_OUTCOME_LOST
                                                                 : MU_JOB_OUTCOME_NONE;
     }
-    if (how == MU_JOB_REFUSED) { /* It was not begun at all: others may know better. */
+    if (how == MU_JOB_REFUSED) { /* It never started, so another node might be able to run it. */
         run->tries--;
         return MU_JOB_OUTCOME_NONE;
     }
-    if (how == MU_JOB_STOPPED) { /* It made room, or its node had no quorum. */
+    if (how == MU_JOB_STOPPED) { /* It was preempted, or its node had no quorum. */
         run->tries--;
         return job->is_once ? MU_JOB_OUTCOME_LOST : MU_JOB_OUTCOME_NONE;
     }
@@ -452,7 +452,7 @@ expire_apply(const struct mu_job_work *work)
     return mu_job_done();
 }
 
-/* No node can run it as it is meant: what the last one has said is the outcome. */
+/* No node can run the job as specified; the last refusal becomes its outcome. */
 static struct mu_job_answer
 give_up_apply(const struct mu_job_work *work)
 {
@@ -461,7 +461,7 @@ give_up_apply(const struct mu_job_work *work)
     uint32_t at = jobs->ends_count;
 
     if (!job || job->ended_ms != 0 || job->refused_count == 0) {
-        return mu_job_done(); /* Somebody has said a word between. */
+        return mu_job_done(); /* A control request was applied in the meantime. */
     }
     while (at > 0 && (jobs->ends[at - 1].job != job->id ||
                       jobs->ends[at - 1].how != MU_JOB_REFUSED)) {

@@ -2,18 +2,16 @@
 #ifndef MU_JOB_JOB_H
 #define MU_JOB_JOB_H
 
-/* Job: work that ends, and what is known of it.
+/* Job: the replicated table of batch jobs.
  *
- * A job is a command with many parts (most have one). A part waits, runs, waits
- * again if its run failed or its node died, and has one outcome in the end. The
- * table changes only by entries that a majority has on disk, so applying the same
- * entries gives the same table everywhere, today and after a cold start; it knows
- * neither nodes nor clocks.
+ * A job is a command with one or more tasks, called parts here (most have one). A part waits, runs,
+ * waits again if its run failed or its node died, and has one outcome in the end. The table changes
+ * only by entries that a majority has on disk, so applying the same entries gives the same table
+ * everywhere, today and after a cold start; it knows neither nodes nor clocks.
  *
- * Always true: jobs are sorted by id, runs by number, ranges by their first part
- * and without overlap. Each part of a job is in exactly one place: not begun yet
- * (from 'next' on), in 'again', in a run, in 'failed', or counted as ok. The number
- * of a run is never used twice.
+ * Invariants: jobs are sorted by id, runs by number, ranges by their first part and without
+ * overlap. Each part of a job is in exactly one place: not started yet (from 'next' on), in
+ * 'again', in a run, in 'failed', or counted as ok. The number of a run is never used twice.
  *
  * Members marked "option" are zero or empty unless 'has_options' is set, and whatever lacks that
  * flag is encoded as release 0.2 stored it. */
@@ -32,7 +30,7 @@
 
 enum {
     MU_JOBS_COUNT_MAX = 10000,       /* That have not ended. */
-    MU_JOBS_ENDED_MAX = 2000,        /* The newest that have; older are forgotten. */
+    MU_JOBS_ENDED_MAX = 2000,        /* Finished jobs; older ones are discarded. */
     MU_JOBS_SIZE_MAX = 32 << 20,     /* Of all commands and names. */
     MU_JOB_PARTS_MAX = 100000,       /* Of one job, */
     MU_JOBS_PARTS_MAX = 1000000,     /* and of all that have not ended. */
@@ -84,12 +82,12 @@ struct mu_job_ranges {
     uint32_t capacity;
 };
 
-/* What became of the parts. */
+/* The number of tasks with each outcome. */
 struct mu_job_counts {
     uint32_t ok;
     uint32_t failed;
-    uint32_t lost;      /* Its node died, and it may not be begun twice. */
-    uint32_t cancelled; /* Ended at somebody's wish, or never begun. */
+    uint32_t lost;      /* Its node died, and it may not be started twice. */
+    uint32_t cancelled; /* Cancelled by a user, or never started. */
 };
 
 /* Which outcome of another job a job waits for. */
@@ -109,8 +107,8 @@ enum {
 struct mu_job {
     uint64_t id;            /* Counts up from 1. */
     const char *name;       /* Texts are never null. */
-    const char *user;       /* Who submitted it, and as whom it runs. */
-    struct mu_span spec;    /* Command, folder, environment, output: the runner's
+    const char *user;       /* The submitter, as whom the job runs. */
+    struct mu_span spec;    /* Command, directory, environment, output: the runner's
                                own encoding; the table never looks inside. */
     const char *queue;      /* Empty: the one without limits. */
     const char *node;       /* Only there; empty: anywhere. */
@@ -120,16 +118,16 @@ struct mu_job {
     uint32_t needs_count;
     uint32_t parts;         /* Numbered from 1; at least 1. A schedule submits 0 for a
                                due time that it leaves out. */
-    uint32_t at_once;       /* So many run at the same time; 0: no limit. */
-    uint32_t retries;       /* So often a part that fails is tried again. */
+    uint32_t at_once;       /* Maximum concurrent tasks; 0: no limit. */
+    uint32_t retries;       /* Maximum retries of a failed task. */
     int64_t limit_ms;       /* A run may take so long; 0: no limit. */
     int64_t not_before_ms;  /* Wall clock; 0: at once. */
-    int64_t begin_by_ms;    /* Wall clock: parts not begun by then are cancelled;
+    int64_t begin_by_ms;    /* Wall clock: parts not started by then are cancelled;
                                0: none. */
     uint64_t after[MU_JOB_AFTER_MAX]; /* Dependencies that are not met yet. */
     uint32_t after_count;
     bool is_held;
-    bool is_once;           /* No part is begun twice. */
+    bool is_once;           /* No part is started twice. */
     const char *series;     /* The schedule that made it; empty: none. */
     int64_t due_ms;         /* For which due time. */
     uint64_t incarnation;   /* The daemon that took it from a client, */
@@ -148,8 +146,8 @@ struct mu_job {
     uint64_t unmet;         /* Option. It was cancelled because this job had the other
                                outcome; 0: it was not. */
 
-    uint32_t next;          /* The first part that was never begun. */
-    struct mu_job_ranges again;  /* Begun before, and waiting again. */
+    uint32_t next;          /* The first part that was never started. */
+    struct mu_job_ranges again;  /* Started before, and waiting again. */
     struct mu_job_ranges failed; /* Ended without success, for whatever reason. */
     uint32_t *refused;      /* Ids of nodes that cannot run it as it is meant. */
     uint32_t refused_count;
@@ -157,19 +155,18 @@ struct mu_job {
     struct mu_job_counts counts;
     uint32_t running;
     int64_t ended_ms;       /* Wall clock of the last outcome; 0: not ended. */
-    struct mu_digest digest; /* Of all above; zeros since it has changed. */
+    struct mu_digest digest; /* The digest of all above; zeros since it has changed. */
     uint32_t dependents;    /* At most so often 'after' of other jobs names it; not encoded. */
 };
 
 /* Why a run is to be ended before it ends by itself. */
 enum mu_job_stop {
     MU_JOB_STOP_NONE,
-    MU_JOB_STOP_CANCEL, /* Somebody wants it: that is its outcome. */
-    MU_JOB_STOP_ROOM,   /* It makes room, or its node is to be empty: the part
-                           waits again. */
+    MU_JOB_STOP_CANCEL, /* A user has cancelled the task, which is its outcome. */
+    MU_JOB_STOP_ROOM,   /* Preempted, or its node is drained: the task is requeued. */
 };
 
-/* What may be alive. */
+/* A run that might be active. */
 struct mu_job_run {
     uint64_t number;
     uint64_t job;
@@ -182,12 +179,13 @@ struct mu_job_run {
     enum mu_job_stop stop;
 };
 
-/* How a run ended, as its node says; LOST is said by the others. */
+/* How a run ended. Its node reports that, except LOST, which the other nodes report. */
 enum mu_job_end_cause {
     MU_JOB_EXITED,   /* 'rc' is its exit code. */
     MU_JOB_SIGNALLED, /* 'rc' is the signal. */
     MU_JOB_LATE,     /* Ended at its limit. */
-    MU_JOB_REFUSED,  /* Could not be begun there: 'text' says why. Others are tried. */
+    /* Could not start on that node, for the reason in 'text'. Other nodes are tried. */
+    MU_JOB_REFUSED,
     MU_JOB_STOPPED,  /* Ended as 'stop' of the run wanted, or because what it is to
                         run with leaves its node: then the part waits again. */
     MU_JOB_LOST,     /* Its node has died. */
@@ -202,11 +200,11 @@ struct mu_job_end {
     uint32_t tries;
     enum mu_job_end_cause how;
     int32_t rc;
-    bool is_final;        /* The outcome of its part; else it is begun again. */
+    bool is_final;        /* The outcome of its part; else it is started again. */
     int64_t granted_ms;
     int64_t ended_ms;     /* Wall clock. */
     const char *text;     /* Never null. */
-    struct mu_digest digest; /* Of all above; zeros: not known yet. */
+    struct mu_digest digest; /* The digest of all above; zeros: not known yet. */
 };
 
 struct mu_job_series {
@@ -237,13 +235,13 @@ struct mu_job_source {
     uint64_t request;
 };
 
-/* What follows from the rows; not encoded. */
+/* Derived from the rows; not encoded. */
 struct mu_job_totals {
     uint32_t open;    /* Jobs that have not ended, */
     uint64_t parts;   /* and their parts. */
     uint32_t ended;   /* Jobs that have. */
     uint32_t waiting; /* Jobs that wait for others. */
-    size_t size;      /* Of all texts and commands. */
+    size_t size;      /* The size of all texts and commands. */
     size_t ended_scripts_size; /* Of the finished jobs with large scripts. */
     struct mu_job_share *users; /* Those with unfinished jobs, sorted by name. */
     uint32_t users_count;
@@ -274,12 +272,12 @@ struct mu_jobs {
     struct mu_job_totals totals;
 };
 
-/* What a user may want of a job. */
+/* A user's control request for a job. */
 enum mu_job_control {
     MU_JOB_CANCEL,
     MU_JOB_HOLD,
     MU_JOB_RELEASE,
-    MU_JOB_RETRY, /* Parts that failed, were lost or cancelled are begun again. */
+    MU_JOB_RETRY, /* Parts that failed, were lost or cancelled are started again. */
 };
 
 enum mu_job_entry_type {
@@ -288,8 +286,8 @@ enum mu_job_entry_type {
     MU_JOB_ENTRY_GRANT,  /* The coordinator: part 'part' of 'id' runs on 'node_id'. */
     MU_JOB_ENTRY_STOP,   /* The coordinator: run 'number' ends because of 'stop'. */
     MU_JOB_ENTRY_END,    /* The node: run 'number' ended 'how', with 'rc'. */
-    MU_JOB_ENTRY_LOST,   /* The coordinator: life 'life' of 'node_id' is over. */
-    MU_JOB_ENTRY_EXPIRE, /* The coordinator: 'id' was not begun in time. */
+    MU_JOB_ENTRY_LOST,   /* The coordinator: the boot 'life' of 'node_id' is over. */
+    MU_JOB_ENTRY_EXPIRE, /* The coordinator: 'id' was not started in time. */
     MU_JOB_ENTRY_GIVE_UP, /* The coordinator: no node is left that could run 'id'. */
     MU_JOB_ENTRY_REMOVE_SERIES, /* The coordinator: there is no schedule 'text' any more, whose
                             newest due time was 'due_ms'. */
@@ -308,8 +306,8 @@ struct mu_job_span {
 /* One step. Only the members that its type names mean anything. */
 struct mu_job_entry {
     enum mu_job_entry_type type;
-    uint64_t incarnation; /* Whom to answer, */
-    uint64_t request;     /* and which request; 0: nobody. */
+    uint64_t incarnation; /* The daemon that responds to the client. */
+    uint64_t request;     /* The request of that daemon; 0: none. */
     int64_t wall_ms;
     struct mu_job job;
     uint64_t id;
@@ -335,9 +333,9 @@ struct mu_job_entry {
     struct mu_span update; /* START and STEP: the encoded struct mu_update that is to follow. */
 };
 
-/* What came of an entry. */
+/* The result of applying an entry. */
 struct mu_job_answer {
-    int error;        /* 0, or negative errno; 'text' says what, why, what next. */
+    int error;        /* 0 or negative errno; 'text' has problem, cause and remedy. */
     uint64_t id;      /* SUBMIT: the job's; GRANT: the number of the run. */
     const char *text; /* On the arena for answers; never null. */
     struct mu_job_finish *finished; /* What has finished by the entry; see finish.h. */
@@ -346,17 +344,16 @@ struct mu_job_answer {
 /* Makes 'jobs' empty. */
 void mu_job_table_init(struct mu_jobs *jobs);
 
-/* Applies an entry; rows grow on 'arena', the answer's text on 'scratch'. 'epoch'
- * is that in which the entry is applied: numbers of runs begin anew behind it. */
+/* Applies an entry; rows grow on 'arena', the answer's text on 'scratch'. 'epoch' is that in which
+ * the entry is applied: run numbers restart within it. */
 struct mu_job_answer mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *arena,
                                    struct mu_arena *scratch, uint64_t epoch,
                                    const struct mu_job_entry *entry);
 
-/* Whether a submission could be taken at all, without the table; 'err' says why
- * not, and what to do. */
+/* Validates a submission independently of the table. 'err' gets the cause and the remedy. */
 MU_NODISCARD int mu_job_check(const struct mu_job *job, struct mu_errbuf *err);
 
-/* Reading. Null when there is none. */
+/* Lookups; they return null if nothing is found. */
 const struct mu_job *mu_job_table_find(const struct mu_jobs *jobs, uint64_t id);
 const struct mu_job_run *mu_job_table_find_run(const struct mu_jobs *jobs,
                                           uint64_t number);
@@ -399,13 +396,13 @@ int32_t mu_job_end_status(enum mu_job_end_cause how, int32_t rc);
 /* A boot identity as a number. */
 uint64_t mu_job_hash_boot_id(const char *boot_id);
 
-/* Counts anew what follows from the rows; 'arena' is that of the table. */
+/* Recomputes the totals from the rows; 'arena' is that of the table. */
 void mu_job_table_count(struct mu_jobs *jobs, struct mu_arena *arena);
 
 /* Visits the whole table, and one entry; see archive.h. What is read is bounded and
  * in order. */
 void mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs);
-/* What came later: which nodes have refused them. It follows the table. */
+/* A later extension that follows the table: the nodes that have refused each job. */
 void mu_job_table_visit_refused(struct mu_archive *archive, struct mu_jobs *jobs);
 void mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry);
 
@@ -413,7 +410,7 @@ void mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry);
  * have changed cost anything. */
 struct mu_digest mu_job_table_digest(const struct mu_jobs *jobs,
                                      struct mu_arena *scratch);
-/* What the rows remember of it; for copies that nobody else sees. */
+/* Visits the digests that the rows cache; only for local copies. */
 void mu_job_table_visit_digests(struct mu_archive *archive, struct mu_jobs *jobs);
 
 #endif /* MU_JOB_JOB_H */

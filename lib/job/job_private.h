@@ -7,7 +7,7 @@
 #include "job/finish.h"
 #include "job/job.h"
 
-/* What an entry works on. */
+/* The context for applying an entry. */
 struct mu_job_work {
     struct mu_jobs *jobs;
     struct mu_arena *arena;

@@ -16,10 +16,10 @@
  * can be followed by "B" or "iB"; it is rounded up to MiB. */
 int32_t mu_job_need_read(const char *name, const char *text);
 
-/* Tells whether the valid amount 'text' has a unit. */
+/* Returns whether the valid amount 'text' has a unit. */
 bool mu_job_need_has_unit(const char *text);
 
-/* Tells whether a node's declared memory capacity is evidently in MiB. 'measured_mib' is negative
+/* Returns whether a node's declared memory capacity is evidently in MiB. 'measured_mib' is negative
  * if unknown. In doubt it is not: a limit in the wrong unit would kill every job. */
 bool mu_job_need_is_capacity_mib(int32_t declared, int32_t measured_mib);
 

@@ -13,7 +13,7 @@ struct eviction {
     bool *is_going; /* Per task. */
 };
 
-/* Whether tasks must fit into the pool. Nobody has promised a measured one to anything, unless
+/* Whether tasks must fit into the pool. A measured capacity is not reserved for anything, unless
  * resources declare that they need some of it. */
 static bool
 is_capacity_enforced(const struct mu_pick_host *host, const struct mu_pick_pool *pool)

@@ -77,10 +77,10 @@ struct mu_procedure_request {
     struct mu_drill_record drill;      /* For the start of MU_PROCEDURE_DRILL, and for each step. */
 };
 
-/* Tells whether 'procedure' has not expired. A clock step to before its start also expires it. */
+/* Returns whether 'procedure' has not expired. A clock step to before its start also expires it. */
 bool mu_procedure_is_current(const struct mu_procedure *procedure, int64_t wall_ms);
 
-/* Tells whether the current procedure is a live drill that the cluster directs. */
+/* Returns whether the current procedure is a live drill that the cluster directs. */
 bool mu_procedure_has_drill(const struct mu_procedures *record);
 
 /* Returns the procedure in progress at 'wall_ms', an update included; its kind can be NONE. */
@@ -92,7 +92,7 @@ const char *mu_procedure_find_conflict(const struct mu_jobs *jobs,
                                        const struct mu_procedure_request *request, int64_t wall_ms,
                                        struct mu_arena *arena);
 
-/* Tells whether the tasks on 'node' must stop now, so that its drain meets the deadline. */
+/* Returns whether the tasks on 'node' must stop now, so that its drain meets the deadline. */
 bool mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wall_ms);
 
 /* Return the name that muster-api(7) documents, and one human-readable line. */
@@ -101,7 +101,7 @@ const char *mu_procedure_describe(const struct mu_procedure *procedure, struct m
 
 /* procedure_codec.c */
 
-/* Tells whether there is anything for mu_procedure_visit() to encode. */
+/* Returns whether there is anything for mu_procedure_visit() to encode. */
 bool mu_procedure_has_record(const struct mu_jobs *jobs);
 
 /* Visits this record and that of the update. */
@@ -113,7 +113,7 @@ void mu_procedure_visit_request(struct mu_archive *archive, struct mu_procedure_
 struct mu_job_entry mu_procedure_make_entry(struct mu_procedure_request request,
                                             struct mu_arena *arena);
 
-/* Tells whether 'entry' needs MU_FEATURE_PROCEDURE. Release 0.3 cannot decode such an entry. */
+/* Returns whether 'entry' needs MU_FEATURE_PROCEDURE. Release 0.3 cannot decode such an entry. */
 bool mu_procedure_is_gated(const struct mu_job_entry *entry);
 
 #endif /* MU_JOB_PROCEDURE_H */

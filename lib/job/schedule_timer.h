@@ -19,7 +19,7 @@ struct mu_schedule_timer {
     int64_t next_s;       /* The next due time, or MU_CALENDAR_NEVER. */
 };
 
-/* What a schedule tells the cluster. */
+/* What a schedule submits to the cluster. */
 struct mu_schedule_submission {
     int64_t due_ms;
     int64_t not_before_ms; /* 0: no delay. */
@@ -35,17 +35,17 @@ const char *mu_schedule_timer_calendar(const struct mu_schedule *schedule, struc
 void mu_schedule_timer_start(struct mu_schedule_timer *timer, const struct mu_job_series *series,
                              int64_t now_ms);
 
-/* Adapts the timer to a clock that was corrected, or a time zone that was changed. Returns
- * true if it has changed, which the cluster must be told. */
+/* Adapts the timer to a clock that was corrected, or a time zone that was changed. Returns true if
+ * it has changed, which must be announced to the cluster. */
 bool mu_schedule_timer_review(struct mu_schedule_timer *timer, int64_t now_ms);
 
 /* Returns the submission that only announces the next due time. */
 struct mu_schedule_submission mu_schedule_timer_announce(const struct mu_schedule_timer *timer);
 
-/* Tells whether a due time has come. */
+/* Returns whether a due time has come. */
 bool mu_schedule_timer_is_due(const struct mu_schedule_timer *timer, int64_t now_ms);
 
-/* Tells whether the newest due time that has come is too long ago for missed=skip. */
+/* Returns whether the newest due time that has come is too long ago for missed=skip. */
 bool mu_schedule_timer_is_missed(const struct mu_schedule_timer *timer, int64_t now_ms);
 
 /* Returns the submission for the newest due time that has come, and advances the timer. */

@@ -2,11 +2,11 @@
 #ifndef MU_JOB_SPEC_H
 #define MU_JOB_SPEC_H
 
-/* Spec: what does a job run, and what becomes of it on its node?
+/* Spec: the records that describe what a job runs, and its result.
  *
- * Three records that travel as bytes: what a client submits, what the daemon tells the
- * small parent of a run, and what that one says in the end. What is read is bounded by
- * its size; each text is there, if only an empty one. */
+ * Three records are encoded: the client's submission, the daemon's order to the supervisor of a
+ * run, and the supervisor's result. Decoding is bounded by the input size. Strings can be empty,
+ * but are never null. */
 
 #include <stdint.h>
 
@@ -17,14 +17,14 @@
 #include "job/job.h"
 #include "wire/archive.h"
 
-/* What is run. */
+/* The command and its environment. */
 struct mu_job_spec {
-    uint32_t uid;        /* Of the user where it was submitted. */
+    uint32_t uid;        /* The uid of the user where it was submitted. */
     const char *folder;  /* Where it runs; empty: the user's home. */
-    const char *output;  /* A file for what it prints; empty: it is kept by the node. */
+    const char *output;  /* The output file; empty: the node stores the output. */
     const char **words;  /* The command; at least one. */
     uint32_t words_count;
-    struct mu_pair *environment; /* Beside the usual one. */
+    struct mu_pair *environment; /* In addition to the default environment. */
     uint32_t environment_count;
     const char *script;  /* Not empty: this text is run, by /bin/sh unless it starts with
                             "#!". words[0] is then only its name; the other words are its
@@ -34,7 +34,7 @@ struct mu_job_spec {
 
 /* One run on its node. */
 struct mu_job_order {
-    uint64_t number; /* Of the run. */
+    uint64_t number; /* The number of the run. */
     uint64_t job;
     uint32_t part;
     uint32_t parts; /* Of the job. */
@@ -43,7 +43,7 @@ struct mu_job_order {
     int64_t limit_ms; /* 0: none. */
     int64_t patience_ms; /* From SIGTERM to SIGKILL. */
     const char *node; /* Ours. */
-    const char *name; /* Of the job. */
+    const char *name; /* The name of the job. */
     const char *user;
     const char *schedule; /* Runs while this one is started on the node; or empty. */
     struct mu_job_spec spec;
@@ -56,7 +56,7 @@ struct mu_job_order {
 struct mu_job_result {
     enum mu_job_end_cause how;
     int32_t rc;
-    const char *text; /* What there is to say, or empty. */
+    const char *text; /* A message, or empty. */
 };
 
 /* Visit a record; see archive.h. */

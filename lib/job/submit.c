@@ -151,8 +151,8 @@ may_have_duplicate(const struct mu_jobs *jobs, const struct mu_job *job)
         job->request <= mu_job_totals_newest_request(&jobs->totals, job->incarnation)) {
         return true;
     }
-    /* Release 0.2 also finds a job of a series that was forgotten in between. A series that
-     * a clock has set back follows the new time, but does not catch up on what it has done. */
+    /* Release 0.2 also finds a job of a series that was removed in between. A series that a clock
+     * has set back follows the new time, but does not catch up on what it has done. */
     return is_for_due_time(job) &&
            (!job->has_options || !series || job->due_ms <= series->newest_due_ms ||
             job->due_ms < job->submitted_ms - CATCH_UP_MS);
@@ -175,7 +175,7 @@ duplicate_find(const struct mu_jobs *jobs, const struct mu_job *job)
     return NULL;
 }
 
-/* Copies what a submission says into the table's memory, and begins the count. */
+/* Copies a submission into the table's memory and initializes its counters. */
 static void
 job_adopt(const struct mu_job_work *work, struct mu_job *job)
 {

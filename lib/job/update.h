@@ -109,22 +109,22 @@ struct mu_update {
 
 void mu_update_visit(struct mu_archive *archive, struct mu_update *update);
 
-/* Tells whether an encoded record has extensions. */
+/* Returns whether an encoded record has extensions. */
 bool mu_update_is_extended(struct mu_span record);
 
 /* Removes the extensions. An update that loses its hold time is paused. */
 void mu_update_downgrade(struct mu_update *update);
 
-/* Tells whether the update has been accepted, and is neither done nor aborted. */
+/* Returns whether the update has been accepted, and is neither done nor aborted. */
 bool mu_update_is_open(const struct mu_update *update);
 
-/* Tells whether 'node' is between the start of its drain and the end of its failback. */
+/* Returns whether 'node' is between the start of its drain and the end of its failback. */
 bool mu_update_is_in_progress(const struct mu_update_node *node);
 
-/* Tells whether any node is in progress and has not failed. */
+/* Returns whether any node is in progress and has not failed. */
 bool mu_update_has_active_node(const struct mu_update *update);
 
-/* Tells whether the update has stopped by itself, and waits for a user. */
+/* Returns whether the update has stopped by itself, and waits for a user. */
 bool mu_update_needs_user(const struct mu_update *update);
 
 /* Returns the services that are returning to the node 'name' now. */
@@ -133,10 +133,10 @@ struct mu_update_services mu_update_find_returns(const struct mu_update *update,
 /* Returns the value of MU_UPDATE_MARK for the node 'name', or null if it has none. */
 const char *mu_update_find_mark(const struct mu_update *update, const char *name);
 
-/* Tells whether the update keeps the node 'name' in standby. */
+/* Returns whether the update keeps the node 'name' in standby. */
 bool mu_update_is_drained(const struct mu_update *update, const char *name);
 
-/* Tells whether 'job' is a command that the update waits for. Such a job may restart the cluster
+/* Returns whether 'job' is a command that the update waits for. Such a job may restart the cluster
  * software of its node: it neither delays the node's leaving nor is stopped by it. */
 bool mu_update_is_command(const struct mu_update *update, uint64_t job);
 

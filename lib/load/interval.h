@@ -2,7 +2,7 @@
 #ifndef MU_LOAD_INTERVAL_H
 #define MU_LOAD_INTERVAL_H
 
-/* Pace: how often each thing is measured and reported.
+/* Interval: how often each thing is measured and reported.
  *
  * The intervals keep the cost below 0.1 % of a core. Only a short balance-hold, which needs
  * fresher figures, can raise it. */
@@ -29,9 +29,9 @@ int64_t mu_load_interval_jobs_ms(uint32_t jobs_count);
 /* The time over which the CPU usage of a resource is averaged. */
 int64_t mu_load_interval_smooth_ms(const struct mu_load_interval *pace);
 
-/* Tells whether news may be reported at 'now', and if so, accounts for it in '*paid_until'.
- * A few reports may follow each other at once, so that a sudden change is known soon. A load
- * that keeps changing is reported less often, the more members have to receive it. */
+/* Returns whether a change may be reported at 'now', and if so, accounts for it in '*paid_until'. A
+ * few reports may follow each other at once, so that a sudden change is known soon. A load that
+ * keeps changing is reported less often, the more members have to receive it. */
 bool mu_load_interval_admit_report(struct mu_instant *paid_until, struct mu_instant now, int64_t hold_ms,
                         uint32_t members_count);
 

@@ -21,7 +21,7 @@ enum {
 };
 
 struct mu_load_resource {
-    const char *id; /* Of the primitive; with ":N" only for a globally unique clone. */
+    const char *id; /* The id of the primitive; with ":N" only for a globally unique clone. */
     int32_t cpu_milli, memory_mib;         /* Now, smoothed. */
     int32_t cpu_p95_milli, memory_p95_mib; /* 95th percentile of 'observed_ms'. */
     int64_t observed_ms;                   /* On this node; up to a week. */
@@ -102,7 +102,7 @@ int32_t mu_load_other_memory_mib(const struct mu_load *load);
  * count, because they are meant to fill idle time. An unknown figure is no shortage. */
 struct mu_load_shortage mu_load_find_shortage(const struct mu_load *load, int32_t threshold);
 
-/* Tells whether the node itself has reported a shortage. */
+/* Returns whether the node itself has reported a shortage. */
 bool mu_load_is_overloaded(const struct mu_load *load);
 
 #endif /* MU_LOAD_LOAD_H */

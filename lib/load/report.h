@@ -31,8 +31,8 @@ const struct mu_load_resource *mu_load_copy_resources(const struct mu_load_resou
 /* Returns 'load' as it reads 'age_ms' later, if nothing has changed. */
 struct mu_load mu_load_age(const struct mu_load *load, int64_t age_ms);
 
-/* Tells whether the other nodes should hear of 'load': a figure differs from 'sent' by 5 % of
- * the node's capacity, a shortage has begun or ended, or other resources or jobs are listed. */
+/* Returns whether 'load' should be sent to the other nodes: a figure differs from 'sent' by 5 % of
+ * the node's capacity, a shortage has started or ended, or other resources or jobs are listed. */
 bool mu_load_has_changed(const struct mu_load *sent, const struct mu_load *load);
 
 #endif /* MU_LOAD_REPORT_H */

@@ -84,7 +84,7 @@ mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user)
         if (name && value && strcmp(name, "enable-acl") == 0) {
             bool is_true = false;
 
-            /* Wherever it is said: to be asked too often is the safer side. */
+            /* Any occurrence counts: it is safer to enforce ACLs too often. */
             (void)(mu_text_parse_bool(value, &is_true) != 0);
             is_enabled = is_enabled || is_true;
         }
@@ -107,7 +107,7 @@ mark_set(struct mu_acl *acl, const struct mu_doc_element *element, enum mark mar
     }
 }
 
-/* The first of two attributes that is there: the newer name, and the older. */
+/* Returns an attribute by its current name, otherwise by its old name. */
 static const char *
 attribute_or_alias(const struct mu_doc_element *element, const char *name, const char *old_name)
 {
@@ -479,7 +479,7 @@ texts_remove(struct mu_doc_element *element, bool has_secret_only, struct mu_are
     }
 }
 
-/* Leaves the id; of the root what says which version it is. */
+/* Keeps only the id, and the version attributes of the root. */
 static void
 attributes_strip(struct mu_doc_element *element)
 {
@@ -566,7 +566,7 @@ paths_make(const struct mu_acl *acl, struct mu_index *index)
         unsigned number = 0;
 
         do {
-            /* Namesakes beyond all reason are none: nobody shall make us count. */
+            /* Limits the work that an excessive number of duplicates can cause. */
             paths[i] = mu_text_make(acl->arena, "%s/%s %s %u",
                                     i > 0 ? paths[acl->rows[i].parent] : "",
                                     mu_doc_name(element), id ? id : "",
@@ -596,8 +596,7 @@ has_same_attributes(const struct mu_doc_element *a, const struct mu_doc_element 
     return mu_text_equal_or_null(mu_doc_text(a), mu_doc_text(b));
 }
 
-/* What only holds others together may be made by everybody; not where it is about
- * who may do what. */
+/* Any user may create a plain container element, except within the ACLs. */
 static bool
 is_plain_container(const struct mu_doc_element *element)
 {
@@ -617,8 +616,8 @@ struct change {
     struct mu_errbuf *err;
 };
 
-/* Looks at an element that stands in both, and at its place: whoever changes the
- * order of two must be allowed to move both. */
+/* Checks an element that is in both documents, and its position. Reordering two elements requires
+ * write access to both. */
 static int
 common_element_check(const struct change *change, uint32_t at, uint32_t *newest)
 {

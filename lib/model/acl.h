@@ -2,15 +2,14 @@
 #ifndef MU_MODEL_ACL_H
 #define MU_MODEL_ACL_H
 
-/* Acl: what of a document may this user see, and what change?
+/* ACL: determines which parts of a document a user may read and write.
  *
- * Users and groups have roles, and these have permissions for elements by XPath, by
- * id or by name. A permission holds for all that is in its element, unless one for
- * an element further in says otherwise; of several for one element "deny" comes
- * before "write", and "write" before "read". What no permission speaks of is hidden.
+ * Users and groups have roles, whose permissions select elements by XPath, id or name. Descendants
+ * inherit a permission unless they have their own. For one element, "deny" takes precedence over
+ * "write", and "write" over "read". An element without a permission is hidden.
  *
- * Invariant: what cannot be understood permits nothing: a "deny" that names no
- * element in a way that can be read denies everything. */
+ * Invariant: an invalid permission grants nothing, and a "deny" with an invalid selector denies
+ * everything. */
 
 #include <stdbool.h>
 
@@ -25,7 +24,7 @@ struct mu_acl_user {
     const char *groups; /* Names, each followed by a newline. */
 };
 
-enum mu_acl_access { /* In the order of what it allows. */
+enum mu_acl_access { /* In ascending order of access. */
     MU_ACL_HIDDEN,
     MU_ACL_READ,
     MU_ACL_WRITE,
@@ -33,10 +32,10 @@ enum mu_acl_access { /* In the order of what it allows. */
 
 struct mu_acl;
 
-/* Tells whether 'user' is in the group called 'name'. */
+/* Returns whether 'user' is in the group called 'name'. */
 bool mu_acl_is_member(const struct mu_acl_user *user, const char *name);
 
-/* Tells whether 'cib' denies something to a group that 'user' is not known to be in; with
+/* Returns whether 'cib' denies something to a group that 'user' is not known to be in; with
  * 'is_unnamed', also to any user. */
 bool mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
                        bool is_unnamed);
@@ -47,7 +46,7 @@ const struct mu_doc_element *mu_acl_first(const struct mu_doc *cib);
 /* Returns whether ACLs never apply to the user of this name. */
 bool mu_acl_is_exempt(const char *user);
 
-/* Tells whether 'cib' limits 'user' at all: enable-acl is true, and it is neither
+/* Returns whether 'cib' limits 'user' at all: enable-acl is true, and it is neither
  * root nor hacluster. */
 bool mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user);
 
@@ -70,8 +69,8 @@ bool mu_acl_list_named(struct mu_arena *arena, const struct mu_doc *cib,
 uint32_t mu_acl_weigh(struct mu_arena *arena, const struct mu_doc *cib,
                       const struct mu_acl_user *user);
 
-/* Returns what the user may do with an element of the document. '*ret_rule' (may be
- * null) says which permission decides; null when none does. */
+/* Returns what the user may do with an element of the document. '*ret_rule' (may be null) is set to
+ * the deciding permission, or null. */
 enum mu_acl_access mu_acl_get(const struct mu_acl *acl,
                               const struct mu_doc_element *element,
                               const char **ret_rule);
@@ -80,7 +79,7 @@ enum mu_acl_access mu_acl_get(const struct mu_acl *acl,
  * by commas; null if there are none. The user may create such elements. */
 const char *mu_acl_unmatched(const struct mu_acl *acl);
 
-/* Tells whether the user may see all of it. */
+/* Returns whether the user may see all of it. */
 bool mu_acl_can_read_all(const struct mu_acl *acl);
 
 /* Returns a copy of the document with what the user may see; elements around it have
@@ -88,8 +87,8 @@ bool mu_acl_can_read_all(const struct mu_acl *acl);
  * of those that the user may not change. The caller frees it. */
 struct mu_doc *mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch);
 
-/* Tells whether the user may turn 'from' into 'to', by what 'from' permits. 0, or
- * -EACCES with a sentence that says who, what, and which permission. */
+/* Checks that the ACLs of 'from' let the user change it to 'to'. Returns 0, or -EACCES with a
+ * message that names the user, the element and the permission. */
 MU_NODISCARD int mu_acl_check_change(struct mu_arena *scratch,
                                      const struct mu_doc *from,
                                      const struct mu_doc *to,

@@ -23,7 +23,7 @@ MU_NODISCARD int mu_acl_override_check(struct mu_arena *scratch,
 const struct mu_doc_element *mu_acl_override_attribute(struct mu_doc_element *object,
                                                        const char *tag, const char *name);
 
-/* Tells whether 'name' is standby or maintenance, and 'user' may write that permanent
+/* Returns whether 'name' is standby or maintenance, and 'user' may write that permanent
  * attribute of 'node'. The mark of a drain counts as standby. */
 bool mu_acl_override_may_set(struct mu_arena *scratch, const struct mu_doc *cib,
                              const struct mu_acl_user *user, const char *node,

@@ -4,12 +4,12 @@
 
 /* Finds out whether the roles of a user amount to root access.
  *
- * Agents run as root, so whoever may choose an agent or its parameters can run any
- * program as root. The same holds for alerts, the ACLs and enable-acl.
+ * Agents run as root, so a user who may choose an agent or its parameters can run any program as
+ * root. The same holds for alerts, the ACLs and enable-acl.
  *
- * A permission can also match elements that do not exist yet, such as any element with a
- * certain id. mu_acl_root_check() closes that gap: a user for whom mu_acl_root_reason()
- * finds nothing cannot make such a change. */
+ * A permission can also match elements that do not exist yet, such as any element with a certain
+ * id. mu_acl_root_check() closes that gap: a user for whom mu_acl_root_reason() finds nothing
+ * cannot make such a change. */
 
 #include "model/acl.h"
 

@@ -8,7 +8,7 @@
 #include "base/vec.h"
 #include "model/acl_root.h"
 
-enum { NAMES_MAX = 6 }; /* More say nothing to a person. */
+enum { NAMES_MAX = 6 }; /* A longer list is unreadable. */
 
 /* Names of elements, as a list in a sentence. */
 struct names {
@@ -100,7 +100,7 @@ user_describe(struct mu_arena *arena, const struct mu_doc *cib,
         unmatched ? "; may create " : "", unmatched ? unmatched : "");
 }
 
-/* The status is there as soon as the cluster runs, and permissions speak of it. */
+/* A running cluster always has a status section, and permissions refer to it. */
 static struct mu_doc *
 with_status(const struct mu_doc *cib)
 {

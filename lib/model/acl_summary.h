@@ -2,10 +2,9 @@
 #ifndef MU_MODEL_ACL_SUMMARY_H
 #define MU_MODEL_ACL_SUMMARY_H
 
-/* Acl tell: who may see and change what, in words that a person reads?
+/* ACL summary: describes each user's read and write access in human-readable form.
  *
- * It asks model/acl.h, which decides, and names the elements where the answer is another
- * than around them. */
+ * It evaluates model/acl.h and names the elements whose access differs from their parent's. */
 
 #include "base/arena.h"
 #include "model/acl.h"
@@ -26,8 +25,8 @@ struct mu_acl_lines {
  * for other elements. */
 bool mu_acl_summary_make_user(const struct mu_doc_element *holder, struct mu_acl_user *ret_user);
 
-/* Returns a line for each user and group that 'cib' speaks of, on 'arena'; none when it
- * limits nobody and speaks of nobody. */
+/* Returns a line for each user and group that 'cib' names, on 'arena'; none if it neither restricts
+ * nor names any. */
 struct mu_acl_lines mu_acl_summary_make(struct mu_arena *arena, const struct mu_doc *cib);
 
 /* An account as the name service knows it. */

@@ -12,7 +12,7 @@
 /* For sorting: a total order, the last value of a name last. */
 struct env_entry {
     char *variable;
-    size_t length;   /* Of the name. */
+    size_t length;   /* The length of the name. */
     size_t sequence; /* In which order they were set. */
 };
 
@@ -20,8 +20,8 @@ struct env_entry {
  * and new spellings by it. */
 static const char feature_set[] = "3.16.1";
 
-/* What systemd tells us about ourselves would make an agent talk in our name,
- * and what an outer cluster manager told us does not hold for it. */
+/* The variables of systemd would let an agent act as this service, and those of an outer cluster
+ * manager do not apply to the agent. */
 static bool
 is_inherited(const char *variable)
 {
@@ -73,7 +73,7 @@ mu_agent_env_init(struct mu_agent_env *env, const struct mu_agent_context *conte
                   char *const *inherited, const char *service)
 {
     const struct mu_agent_host *host = context->host;
-    /* Who runs an agent by hand reads what it says. */
+    /* A user who runs an agent manually reads its output. */
     const char *log_file = host->log_file ? host->log_file : "none";
     const char *path = path_find(inherited);
 

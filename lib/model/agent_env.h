@@ -37,7 +37,7 @@ struct mu_agent_context {
     struct mu_arena *arena;           /* Owns the command. */
     const struct mu_agent_host *host; /* Only its log file may be null. */
     const struct mu_exec_request *request;
-    const char *action; /* The OCF agent's name for the operation; null: the usual one. */
+    const char *action; /* The OCF agent's name for the operation; null: the default. */
     const char *marker; /* Unique for this operation. */
 };
 

@@ -218,7 +218,7 @@ is_writable(unsigned marks, bool is_parent_writable)
     return !(marks & MARK_DENY) && ((marks & MARK_WRITE) || is_parent_writable);
 }
 
-/* Anybody may create an element that has only an id, except among the ACLs. */
+/* Any user may create an element that has only an id, except among the ACLs. */
 static bool
 is_plain_container(const struct mu_doc_element *element)
 {

@@ -29,8 +29,8 @@ enum mu_acl_access mu_cib_access_get(const struct mu_cib_access *access,
  * nothing. The caller frees it. */
 struct mu_doc *mu_cib_access_filter(const struct mu_cib_access *access);
 
-/* Tells whether the user may turn the CIB into 'after'. With 'is_replacement',
- * a changed element is judged by the permissions that select its new form. */
+/* Returns whether the user may turn the CIB into 'after'. With 'is_replacement', a changed element
+ * is checked against the permissions that select its new form. */
 bool mu_cib_access_allows(struct mu_cib_access *access,
                           const struct mu_doc *after, bool is_replacement);
 

@@ -356,7 +356,7 @@ replace(struct work *work)
     return 0;
 }
 
-/* What is not there counts as deleted. */
+/* A missing element counts as deleted. */
 static int
 delete_matches(const struct work *work)
 {

@@ -4,8 +4,8 @@
 
 /* CIB request: the operations of cibadmin on a document.
  *
- * Validation, ACLs and the version counters that follow a change are left to
- * whoever commits it. */
+ * Validation, ACLs and the version counters that follow a change are left to the caller that
+ * commits it. */
 
 #include "base/arena.h"
 #include "base/attr.h"

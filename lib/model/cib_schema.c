@@ -113,7 +113,7 @@ slice_take(struct slice *rest, char separator)
     return head;
 }
 
-/* Tells whether 'word' is 'text' and exists in the version being checked. */
+/* Returns whether 'word' is 'text' and exists in the version being checked. */
 static bool
 token_equals(const struct check *check, struct slice word, const char *text)
 {
@@ -212,7 +212,7 @@ children_count(struct check *check, struct slice alternative,
     return count;
 }
 
-/* Tells whether 'terms' account for exactly 'total' attributes or children. */
+/* Returns whether 'terms' account for exactly 'total' attributes or children. */
 static bool
 terms_fit(struct check *check, const char *terms,
           const struct mu_doc_element *element, unsigned total,

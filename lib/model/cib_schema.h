@@ -2,11 +2,11 @@
 #ifndef MU_MODEL_CIB_SCHEMA_H
 #define MU_MODEL_CIB_SCHEMA_H
 
-/* CIB schema: does a CIB conform to the schema that its validate-with names?
+/* CIB schema: validates a CIB against the schema that its validate-with names.
  *
- * This is the syntax check that Pacemaker's commands apply to a file: elements,
- * attributes, enumerations, unique ids and references. Whether Muster can obey
- * the configuration is decided by mu_config_read().
+ * This is the syntax check that Pacemaker's commands apply to a file: elements, attributes,
+ * enumerations, unique ids and references. Whether Muster can obey the configuration is decided by
+ * mu_config_read().
  *
  * A version is 100 * MAJOR + MINOR: "pacemaker-2.10" is 210. */
 
@@ -36,7 +36,7 @@ const char *mu_cib_schema_name(struct mu_arena *arena, int version);
 /* Returns the version after 'version', or 0 after the latest. */
 int mu_cib_schema_next(int version);
 
-/* Tells whether an nvpair of a configuration sets an option that 'version', 3.0
+/* Returns whether an nvpair of a configuration sets an option that 'version', 3.0
  * or later, no longer allows. */
 bool mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version);
 

@@ -21,7 +21,7 @@ select_read(struct mu_config_reader *reader,
     MU_VEC(const char *) wanted = {0};
 
     for (unsigned kind = 0; kind < MU_ALERT_KINDS_COUNT; kind++) {
-        /* Attributes change all the time: they are for who asks for them. */
+        /* Attributes change often, so an alert must select them explicitly. */
         alert->kinds[kind] = select && mu_doc_first(select)
                                  ? mu_doc_first_named(select, names[kind]) != NULL
                                  : kind != MU_ALERT_ATTRIBUTE;
@@ -37,7 +37,7 @@ select_read(struct mu_config_reader *reader,
     alert->attributes_count = (uint32_t)wanted.count;
 }
 
-/* 'element' is null for the one who stands for nobody. */
+/* 'element' is null for the placeholder of an alert without recipients. */
 static struct mu_config_recipient
 recipient_read(struct mu_config_reader *reader,
                const struct mu_doc_element *alert,
@@ -93,7 +93,7 @@ mu_config_alerts_read(struct mu_config_reader *reader)
             .path = mu_config_reader_text(reader, element, "path")};
 
         if (!alert.id || !alert.path) {
-            continue; /* The check of the document has said so. */
+            continue; /* Validation has already reported this. */
         }
         select_read(reader, element, &alert);
         recipients_read(reader, element, &alert);

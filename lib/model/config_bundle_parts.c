@@ -126,7 +126,7 @@ control_port(const struct maker *maker)
 /* The parameters of one container while they are written. */
 struct launch {
     const struct maker *maker;
-    const char *name;    /* Of the replica. */
+    const char *name;    /* The name of the replica. */
     const char *address; /* Or null. */
     struct mu_text_buffer options;
     struct mu_text_buffer directories; /* Which the agent creates. */

@@ -49,7 +49,7 @@ element_of(const struct implied *implied, uint32_t index)
     return reader->root;
 }
 
-/* Tells whether there may be several of resource 'index'. */
+/* Returns whether there may be several of resource 'index'. */
 static bool
 is_cloned(const struct implied *implied, uint32_t index)
 {

@@ -25,7 +25,7 @@ is_quote(unsigned char c)
     return c == '"' || c == '\'';
 }
 
-/* Tells whether 'id' may be the value of any attribute. */
+/* Returns whether 'id' may be the value of any attribute. */
 static bool
 is_mentioned(struct mu_span text, const char *id)
 {
@@ -33,7 +33,7 @@ is_mentioned(struct mu_span text, const char *id)
     size_t length = strlen(id);
 
     if (memmem(text.data, text.size, "&#", 2)) {
-        return true; /* Letters may stand there as numbers. */
+        return true; /* The id might be written with character references. */
     }
     for (;;) {
         const unsigned char *at = memmem(text.data, text.size, id, length);
@@ -49,8 +49,8 @@ is_mentioned(struct mu_span text, const char *id)
     }
 }
 
-/* Tells whether 'text' mentions an id that is in 'doc' and not in 'other', or
- * there are too many to look. */
+/* Returns whether 'text' mentions an id that is in 'doc' and not in 'other', or there are too many
+ * to check. */
 static bool
 has_mentioned(struct mu_arena *arena, const struct mu_doc *doc,
               const struct mu_doc *other, struct mu_span text)
@@ -104,7 +104,7 @@ is_self_contained(const struct mu_config_resource *resource)
            resource->container == MU_CONFIG_NONE;
 }
 
-/* Tells whether others see the same resource in both, which is 'first' places
+/* Returns whether others see the same resource in both, which is 'first' places
  * further in 'config'. */
 static bool
 is_same_resource(const struct mu_config_resource *former,
@@ -197,7 +197,7 @@ void
 mu_config_part_take(struct mu_arena *arena, const struct mu_config *config,
                     const struct mu_config_part *part)
 {
-    /* Whoever has the arena may write to what is on it. */
+    /* The owner of the arena may modify its contents. */
     struct mu_config_resource *resources =
         /* NOLINTNEXTLINE(performance-no-int-to-ptr) */
         (struct mu_config_resource *)(uintptr_t)config->resources;

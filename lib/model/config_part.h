@@ -2,16 +2,13 @@
 #ifndef MU_MODEL_CONFIG_PART_H
 #define MU_MODEL_CONFIG_PART_H
 
-/* Config part: has a change touched nothing but what some resources say?
+/* Config part: updates a configuration incrementally if a change affects only some resources.
  *
- * Then only these are read, and take the place of what they were in a
- * configuration that has been read before. Whatever may concern others (objects
- * that come or go, an id that is mentioned elsewhere, references, rules,
- * warnings) is none of it: the whole is to be read then, and has the last word
- * on what is wrong.
+ * Only those resources are parsed, and replace their former versions. Anything that might affect
+ * other objects (added or removed objects, ids that are used elsewhere, references, rules,
+ * warnings) requires a full parse, which also determines the errors.
  *
- * Invariant: a configuration with the part taken says what reading the whole
- * text says. */
+ * Invariant: the result equals that of parsing the whole configuration. */
 
 #include "base/span.h"
 #include "model/config.h"
@@ -29,8 +26,8 @@ MU_NODISCARD bool mu_config_part_find(struct mu_arena *arena,
                                       struct mu_span after,
                                       struct mu_config_part *ret_part);
 
-/* Puts a part that was found for it into 'config', which is on 'arena': the one
- * thing that ever changes a configuration. What it was stays on the arena. */
+/* Applies a part to the 'config' that it was found for, which is on 'arena'. This is the only
+ * modification of a parsed configuration. The former data stays on the arena. */
 void mu_config_part_take(struct mu_arena *arena, const struct mu_config *config,
                          const struct mu_config_part *part);
 

@@ -22,8 +22,8 @@ const char *mu_drain_mark_name_demoted(struct mu_arena *arena, const char *primi
  * name ends with the history ID. This mark is derived, and counts only on the node that has it. */
 #define MU_DRAIN_MARK_REPLACED "#replaced-"
 
-/* Returns stop-before-promote of a primitive. Nothing tells whether a demotion stops writes, so
- * the default is true if 'is_displaced': during an update, or with MU_DRAIN_MARK. */
+/* Returns stop-before-promote of a primitive. It is unknown whether a demotion stops writes, so the
+ * default is true if 'is_displaced': during an update, or with MU_DRAIN_MARK. */
 bool mu_drain_mark_needs_stop(const struct mu_params_context *context, bool is_displaced);
 
 #endif /* MU_MODEL_DRAIN_MARK_H */

@@ -5,11 +5,11 @@
 /* Exposure: decides which resources' secrets a remote node may be given.
  *
  * Only location constraints, symmetric-cluster and the kind of node count. Colocations, standby and
- * failures say where a resource runs now, not where it may run. */
+ * failures determine where a resource runs now, not where it may run. */
 
 #include "model/params.h"
 
-/* Tells whether the primitive of 'context' may run on its node, which is a remote node. */
+/* Returns whether the primitive of 'context' may run on its node, which is a remote node. */
 bool mu_exposure_may_run(const struct mu_params_context *context);
 
 /* Returns 'params' itself if they have no secret, or else a masked copy on 'arena'. */

@@ -70,8 +70,7 @@ mu_failcount_is_of(const struct mu_failcount_key *key,
            (op->interval_ms < 0 || op->interval_ms == key->interval_ms);
 }
 
-/* A resource that cannot be stopped is nothing to try again, and one that cannot
- * be started only if the operator says so. */
+/* A failed stop is never retried, and a failed start only if the configuration allows it. */
 static bool
 is_counted(const struct mu_failcount_failure *failure, bool *ret_is_fatal)
 {

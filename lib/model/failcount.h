@@ -2,12 +2,11 @@
 #ifndef MU_MODEL_FAILCOUNT_H
 #define MU_MODEL_FAILCOUNT_H
 
-/* Failcount: how does a node remember that operations failed on it?
+/* Failcount: the node attributes that record failed operations.
  *
- * Two of its transient attributes belong to each operation of a resource: how
- * often it has failed, and when last. Only this module knows their names, which
- * failures are counted, and for how much. Who holds the attributes stores what it
- * says. */
+ * Each operation of a resource has two transient attributes: the fail count and the time of the
+ * last failure. Only this module defines their names, which failures count, and by how much. The
+ * caller stores the values. */
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,7 +16,7 @@
 #include "base/pair.h"
 #include "model/op.h"
 
-/* What an attribute tells. Texts lie in its name, and end by their lengths. */
+/* A parsed attribute name. The strings point into the name and are not NUL-terminated. */
 struct mu_failcount_key {
     bool is_time; /* When it failed last, in seconds since 1970; else how
                      often. */
@@ -26,7 +25,7 @@ struct mu_failcount_key {
     const char *op; /* Null in those of very old versions, which count for
                        nothing. */
     size_t op_length;
-    int64_t interval_ms; /* -1: not told. */
+    int64_t interval_ms; /* -1: not specified. */
 };
 
 /* A failure that has just been seen. */
@@ -40,10 +39,10 @@ struct mu_failcount_failure {
 const char *mu_failcount_name(struct mu_arena *arena,
                               const struct mu_op *op);
 
-/* Tells whether the attribute 'name' is one of these, and what it is about. */
+/* Parses the attribute 'name'. Returns false if it is not one of these attributes. */
 bool mu_failcount_read(const char *name, struct mu_failcount_key *ret_key);
 
-/* Tells whether 'key' is about 'op', in which a null name and an interval of -1 match
+/* Returns whether 'key' is about 'op', in which a null name and an interval of -1 match
  * any. */
 bool mu_failcount_is_of(const struct mu_failcount_key *key,
                         const struct mu_op *op);

@@ -74,9 +74,8 @@ param_of(const struct mu_call_request *request, const char *name)
     return mu_pair_find(request->params, request->params_count, name);
 }
 
-/* Returns the word that the device's parameters put in the place of an action,
- * or null. A plain "action" is meant for the agent run by hand; here it says
- * how the node is to be ended. */
+/* Returns the action that the device's parameters substitute for another, or null. A plain "action"
+ * is meant for running the agent manually; here it selects the fencing action. */
 static const char *
 mapped_action(const struct mu_call_request *request, const char *name)
 {
@@ -125,8 +124,8 @@ call_make(const struct mu_call_request *request, enum mu_call_purpose purpose,
         .purpose = purpose, .name = name, .action = mapped ? mapped : name};
 }
 
-/* Tells whether a port stands in the parameters: the device switches one
- * machine only, and there is nothing to ask. */
+/* Returns whether the parameters specify a port. The device then fences only one machine, and needs
+ * no query. */
 static bool
 is_port_fixed(const struct mu_call_request *request)
 {
@@ -143,9 +142,8 @@ is_port_fixed(const struct mu_call_request *request)
     return false;
 }
 
-/* Whether the device knows the node is asked where the parameters say so, or
- * say nothing and the device has a list. An agent without a list that does not
- * know the node fails by itself. */
+/* Adds a check that the device can fence the node, if the parameters require it, or by default if
+ * the device supports "list". An agent without a list fails by itself for an unknown node. */
 static int
 check_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
           struct mu_call *calls, struct mu_errbuf *err)
@@ -177,7 +175,7 @@ check_add(const struct mu_fence_caps *caps, const struct mu_call_request *reques
     return 0;
 }
 
-/* Ends a node, or lets it go on. */
+/* Adds the calls that fence or unfence a node. */
 static int
 power_calls_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
           struct mu_call *calls, struct mu_errbuf *err)
@@ -214,8 +212,8 @@ power_calls_add(const struct mu_fence_caps *caps, const struct mu_call_request *
     return count;
 }
 
-/* What only lets in when the node comes back must not do so earlier: it may run
- * on, cut off and unaware. */
+/* A device with automatic unfencing must not unfence before the node rejoins: the isolated node
+ * might still be running. */
 static int
 power_on_call_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
        struct mu_call *calls, struct mu_errbuf *err)
@@ -238,7 +236,7 @@ power_on_call_add(const struct mu_fence_caps *caps, const struct mu_call_request
         return count;
     }
     if (count == 1 && calls[0].purpose != MU_CALL_LIST) {
-        count = 0; /* Only a list says what the device calls the node. */
+        count = 0; /* Only a list gives the device's name for the node. */
     }
     calls[count] = call_make(request, MU_CALL_ACT, "on");
     return count + 1;
@@ -350,7 +348,7 @@ line_take(struct mu_span *answer, struct mu_span *ret_plug,
     return true;
 }
 
-/* Agents that have no list, or none yet, say so in a line of their own. */
+/* An agent that has no list, or none yet, prints a notice on a separate line. */
 static bool
 is_no_list_notice(struct mu_span plug)
 {

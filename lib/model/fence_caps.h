@@ -2,15 +2,13 @@
 #ifndef MU_MODEL_FENCE_CAPS_H
 #define MU_MODEL_FENCE_CAPS_H
 
-/* Ability: what can a fence agent do, and what is it called with for that?
+/* Fence caps: reads the capabilities of a fence agent, and plans the calls for an operation.
  *
- * Not every agent can do everything: some only cut a node off from its disks or
- * its network, some only wait for its crash dump, some do not know whom they
- * switch. What an agent says about itself decides how an operation is done with
- * it. Nothing is run here.
+ * Agents differ: some only cut a node off from its disks or network, some only wait for its crash
+ * dump, and some cannot list their targets. The metadata determines how an operation is performed.
+ * This module runs nothing.
  *
- * Invariant: an operation that is to end a node never succeeds by calls that
- * only look. */
+ * Invariant: a fencing operation never succeeds through read-only calls alone. */
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,27 +29,25 @@ enum mu_fence_caps_action {
 };
 
 struct mu_fence_caps {
-    uint32_t actions;  /* Of enum mu_fence_caps_action; 0: nothing is known, it
-                          is taken to do whatever it is asked. */
-    bool is_automatic; /* The cluster lets a node in with "on" when it comes
-                          back; never before. */
+    /* Flags of enum mu_fence_caps_action; 0: unknown, all actions are assumed to work. */
+    uint32_t actions;
+    bool is_automatic; /* The cluster unfences a node with "on" when it rejoins, never earlier. */
     bool is_on_target; /* "on" works on the node itself only. */
-    bool takes_port;   /* It can be told whom to switch. */
+    bool takes_port;   /* The agent accepts a target port. */
 };
 
-/* What one call of the agent is for. */
+/* The purpose of one agent call. */
 enum mu_call_purpose {
-    MU_CALL_LIST,   /* Does the device know the node? The answer is a list. */
+    MU_CALL_LIST,   /* Lists the targets, to check that the device can fence the node. */
     MU_CALL_STATUS, /* The same; any power state is a yes. */
     MU_CALL_ACT,    /* The operation itself. */
-    MU_CALL_RETURN, /* Switches on again what was switched off; if it fails, the
-                       operation has succeeded all the same. */
+    MU_CALL_RETURN, /* Powers the node on again; a failure does not fail the operation. */
 };
 
 struct mu_call {
     enum mu_call_purpose purpose;
-    const char *name; /* What the device's parameters call it: pcmk_NAME_... */
-    const char *action; /* What the agent is told. */
+    const char *name; /* The NAME in the device's pcmk_NAME_... parameters. */
+    const char *action; /* The action passed to the agent. */
     bool may_fail;      /* Then the next one decides. */
 };
 
@@ -59,37 +55,33 @@ enum { MU_CALLS_MAX = 3 };
 
 /* One operation on a fence device. */
 struct mu_call_request {
-    const char *op_name;          /* reboot, off, on, status, list, monitor; or
-                                     check: could it end the node? */
+    /* reboot, off, on, status, list, monitor; or check: could it fence the node? */
+    const char *op_name;
     bool is_return;               /* "on" after an "off" of the same fencing. */
     const char *type;             /* The agent, for sentences. */
     const struct mu_pair *params; /* Of the device. */
     uint32_t params_count;
 };
 
-/* Reads what an agent's metadata says. 0, or negative errno with a sentence
- * when it is none. */
+/* Parses an agent's metadata. Returns 0, or negative errno with a message if it is invalid. */
 MU_NODISCARD int mu_fence_caps_read(struct mu_span metadata,
                                  struct mu_fence_caps *ret_caps,
                                  struct mu_errbuf *err);
 
 /* Returns how many calls make up the operation, in turn; 0 when there is
- * nothing to do. -ENOTSUP with a sentence when the agent cannot do it. Names
+ * nothing to do. -ENOTSUP with a message when the agent cannot do it. Names
  * and actions are constants, or borrowed from the parameters. */
 MU_NODISCARD int mu_fence_caps_plan_calls(const struct mu_fence_caps *caps,
                                   const struct mu_call_request *request,
                                   struct mu_call calls[MU_CALLS_MAX],
                                   struct mu_errbuf *err);
 
-/* Tells whether 'action' is a word that agents know and that switches nothing
- * off. */
+/* Returns whether 'action' is a standard agent action that fences nothing. */
 bool mu_fence_caps_is_harmless_action(const char *action);
 
-/* Finds in what an agent answered to "list" the plug of 'node': its name, or
- * what the device calls a plug. Each line has a plug and what it is called. The
- * plug is copied to 'plug'. 0, -ENOENT when the device does not have it,
- * -ENOTUNIQ when several plugs have the name: switching one of them may switch
- * nothing; -ENODATA when the answer is no list. */
+/* Finds 'node' in the output of "list", where each line has a plug and its alias, and copies the
+ * plug to 'plug'. Returns 0; -ENOENT if it is not listed; -ENOTUNIQ if several plugs have the name,
+ * so that one might not suffice; -ENODATA if the output is not a list. */
 MU_NODISCARD int mu_fence_caps_find_plug(struct mu_span answer, const char *node,
                                       char *plug, size_t plug_size);
 

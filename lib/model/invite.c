@@ -40,7 +40,7 @@ mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE],
 static int
 value_of(char letter)
 {
-    /* What people type for the letters above, in the same places. */
+    /* Accepted alternatives for the letters above, at the same positions. */
     static const char small[] = "o123456789abcdefghjkmnpqrstvwxyz";
     static const char ones[] = "iIlL";
     const char *found = strchr(letters, letter);

@@ -4,10 +4,9 @@
 
 /* Invite: the one-time code by which a machine proves that it may join.
  *
- * Fifteen letters and digits of 75 random bits, and one that tells a typing
- * error from a wrong code. People read it from one screen and type it at
- * another: case does not matter, nor do dashes, and letters that look like
- * digits are taken for them. */
+ * Fifteen letters and digits of 75 random bits, and a check character that detects typing errors.
+ * Users read it from one screen and type it at another: case does not matter, nor do dashes, and
+ * letters that look like digits are taken for them. */
 
 #include "base/attr.h"
 
@@ -20,8 +19,8 @@ enum {
 void mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE],
                      char ret_code[MU_INVITE_SIZE]);
 
-/* Reads what somebody typed; '*ret_code' is as mu_invite_write() made it. 0, or
- * -EINVAL when it can be no code. */
+/* Reads a code as a user typed it; '*ret_code' is as mu_invite_write() made it. 0, or -EINVAL when
+ * it is malformed. */
 MU_NODISCARD int mu_invite_read(const char *text,
                                 char ret_code[MU_INVITE_SIZE]);
 

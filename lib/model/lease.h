@@ -45,10 +45,10 @@ struct mu_lease_policy {
 struct mu_lease_policy mu_lease_read_policy(struct mu_arena *arena,
                                             const struct mu_config *config, int64_t now_ms);
 
-/* Tells whether a witness or a disk grants leases beside the nodes. */
+/* Returns whether a witness or a disk grants leases beside the nodes. */
 bool mu_lease_has_arbiter(const struct mu_lease_policy *policy);
 
-/* Tells whether 'name' is one of the self-fencing properties. Release 0.2 takes any value for
+/* Returns whether 'name' is one of the self-fencing properties. Release 0.2 takes any value for
  * these, and so must the reader of the configuration. */
 bool mu_lease_is_property(const char *name);
 
@@ -61,7 +61,7 @@ const char *mu_lease_validate_property(struct mu_arena *arena, const char *name,
 const char *mu_lease_validate_change(struct mu_arena *arena, const struct mu_config *config,
                                   const struct mu_config *former);
 
-/* Tells whether resource 'index' stands for the lease step: fence_watchdog, fence_sbd or
+/* Returns whether resource 'index' stands for the lease step: fence_watchdog, fence_sbd or
  * external/sbd. */
 bool mu_lease_is_device(const struct mu_config *config, uint32_t index);
 
@@ -79,20 +79,20 @@ enum mu_lease_agent mu_lease_classify(const char *type);
 uint32_t mu_lease_list_disks(struct mu_arena *arena, const struct mu_params_context *device,
                              const char ***ret_disks);
 
-/* Tells whether self-fencing is on and no pcmk_host_list excludes 'target', whatever the
- * topology says. '*ret_device' is the lease device that is responsible, or MU_CONFIG_NONE.
- * Of the context, the node and the resource do not count. */
+/* Returns whether self-fencing is on and no pcmk_host_list excludes 'target', regardless of the
+ * topology. '*ret_device' is the lease device that is responsible, or MU_CONFIG_NONE. Of the
+ * context, the node and the resource do not count. */
 bool mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_context *context,
                     const char *target, uint32_t *ret_device);
 
-/* Tells whether 'name', a device of a topology level, stands for the lease step. */
+/* Returns whether 'name', a device of a topology level, stands for the lease step. */
 bool mu_lease_is_named(const struct mu_config *config, const char *name);
 
 /* As mu_device_level_works(), for a level that can also name MU_LEASE_DEVICE. */
 bool mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context *context,
                           const struct mu_config_level *level, const char *target);
 
-/* Tells whether a fencing of the node of 'context' includes the lease step, so that the
+/* Returns whether a fencing of the node of 'context' includes the lease step, so that the
  * node is to be armed. Of the context, the resource does not count. */
 bool mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context);
 

@@ -18,7 +18,7 @@ mu_lookup_meta(const struct mu_config *config, uint32_t resource, int64_t now_ms
     return mu_params_meta(&context, name, NULL);
 }
 
-/* Tells whether the target-role of 'resource' is Stopped. */
+/* Returns whether the target-role of 'resource' is Stopped. */
 static inline bool
 mu_lookup_is_disabled(const struct mu_config *config, uint32_t resource, int64_t now_ms)
 {

@@ -4,9 +4,9 @@
 
 /* Op: identifies an operation of a resource, its agent and its result.
  *
- * An operation is planned, released, executed and recorded. The struct of each stage
- * embeds these types and adds only what that stage needs. Strings are borrowed; the
- * embedding struct says whether an absent string is null or empty. */
+ * An operation is planned, released, executed and recorded. The struct of each stage embeds these
+ * types and adds only what that stage needs. Strings are borrowed; the embedding struct defines
+ * whether an absent string is null or empty. */
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -2,10 +2,10 @@
 #ifndef MU_MODEL_PCMK_NAMES_H
 #define MU_MODEL_PCMK_NAMES_H
 
-/* Peer words: what Pacemaker calls how an operation ended.
+/* Pcmk names: Pacemaker's names for the results of operations.
  *
- * Scripts look for these words, in the output of its commands and in what alert
- * agents are told. People read those of model/names.h. */
+ * Scripts match these strings in command output and in the variables of alert agents. The
+ * human-readable names are in model/names.h. */
 
 #include <stdint.h>
 

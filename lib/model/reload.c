@@ -8,8 +8,8 @@
 #include "doc/doc.h"
 #include "doc/doc_query.h"
 
-/* Tells whether the agent keeps to OCF 1.1 or later. Before, "reload" is what
- * takes new parameters; since then it is for the service's own files. */
+/* Returns whether the agent conforms to OCF 1.1 or later. In earlier versions "reload" applies new
+ * parameters; since then it reloads the service's own files. */
 static bool
 is_recent(const struct mu_doc_element *root)
 {

@@ -9,12 +9,10 @@
 #include "base/limits.h"
 #include "base/text.h"
 
-/* The comment by which a choice is remembered: Corosync refuses keys that it
- * does not know. */
+/* The profile is stored in a comment, because Corosync rejects unknown keys. */
 static const char chosen[] = "# failover: ";
 
-/* As Corosync reads it: a line opens a section, closes one, or says "key:
- * value". */
+/* As Corosync reads it: a line opens a section, closes one, or is "key: value". */
 struct line {
     size_t begin;
     size_t end;          /* Behind the line's end. */
@@ -35,7 +33,7 @@ struct lines {
     const char *newline;
 };
 
-/* What takes the place of 'length' bytes. */
+/* A replacement for 'length' bytes. */
 struct splice {
     size_t at;
     size_t length;
@@ -315,8 +313,8 @@ node_write(struct mu_text_buffer *buffer, const struct mu_ringconf_node *node,
     mu_text_buffer_add(buffer, "%s}%s", indent, newline);
 }
 
-/* Of two halves the device lets one go on. Without certificates, which are made
- * by hand, it has to be told that there are none. */
+/* The quorum device gives quorum to one of two halves. Certificates are created manually, so TLS
+ * must be disabled explicitly. */
 static const char *
 device_text(struct mu_arena *arena, const char *host)
 {
@@ -416,7 +414,7 @@ edit_apply(struct mu_arena *arena, const char *text, struct edit *edit)
     return buffer.data;
 }
 
-/* The blanks with which a line begins. */
+/* Returns the leading whitespace of a line. */
 static const char *
 indent_of(struct mu_arena *arena, const struct lines *lines,
           const struct line *line)
@@ -438,8 +436,8 @@ value_set(struct mu_arena *arena, const struct lines *lines,
                    : "");
 }
 
-/* Sets "key: value" in an outermost section, or takes it out for a null value,
- * as often as it is there. A section that is not there stays away. */
+/* Sets every occurrence of "key: value" in a top-level section, or removes it for a null value. A
+ * missing section is not created. */
 static void
 key_set(struct mu_arena *arena, const struct lines *lines, const char *section,
         const char *const pair[2], struct edit *edit)

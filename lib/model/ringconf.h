@@ -2,18 +2,16 @@
 #ifndef MU_MODEL_RINGCONF_H
 #define MU_MODEL_RINGCONF_H
 
-/* Ringconf: what does corosync.conf say of the nodes, and how does it read when
- * one comes or goes?
+/* Ringconf: parses corosync.conf, and edits it to add or remove a node.
  *
- * People write this file by hand: an edit changes the lines that it must and
- * leaves every other byte, comments, unknown sections, a byte order mark and
- * line ends included. It knows nothing of where the file is or who reads it.
+ * Administrators write this file by hand: an edit changes the lines that it must and leaves every
+ * other byte, comments, unknown sections, a byte order mark and line ends included. This module
+ * does no I/O.
  *
- * Invariant: after each edit two_node is set when two nodes decide alone,
- * without a device or a tie breaker, and only then; expected_votes, if present,
- * is the sum of the votes of the nodes and the device; no tie breaker names a
- * removed node; a config_version has grown by one. An edit that Corosync could
- * not obey is refused. */
+ * Invariant: after each edit two_node is set when two nodes decide alone, without a device or a tie
+ * breaker, and only then; expected_votes, if present, is the sum of the votes of the nodes and the
+ * device; no tie breaker names a removed node; a config_version has grown by one. An edit that
+ * Corosync could not obey is refused. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -41,10 +39,11 @@ struct mu_ringconf {
     uint32_t nodes_count;
     bool has_device;     /* A quorum device has a vote, too. */
     const char *device_host; /* The machine that it asks, or null. */
-    struct mu_token_profile pace; /* Of 'token' and what was chosen; see pace.h. */
+    /* The token timeout and the selected profile; see model/token_profile.h. */
+    struct mu_token_profile pace;
 };
 
-/* Reads 'text'; what it does not know is left out. */
+/* Parses 'text', ignoring unknown keys. */
 void mu_ringconf_read(struct mu_arena *arena, const char *text,
                       struct mu_ringconf *ret_conf);
 
@@ -52,8 +51,8 @@ void mu_ringconf_read(struct mu_arena *arena, const char *text,
 const struct mu_ringconf_node *mu_ringconf_find(const struct mu_ringconf *conf,
                                                 const char *name);
 
-/* Tells whether 'conf' can be a cluster of nobody: no node in it has an address
- * that another machine could reach. Packages bring such an example. */
+/* Returns whether 'conf' is an example, as packages install it: no node has an address that another
+ * machine could reach. */
 bool mu_ringconf_is_example(const struct mu_ringconf *conf);
 
 /* Returns how many links the nodes have. */
@@ -64,8 +63,8 @@ uint32_t mu_ringconf_links_count(const struct mu_ringconf *conf);
 MU_NODISCARD int mu_ringconf_check(const struct mu_ringconf_node *node,
                                    struct mu_errbuf *err);
 
-/* Returns a new file that says 'conf'. 'is_container': Corosync shall run where
- * it may neither lock memory nor set priorities. */
+/* Returns a new file for 'conf'. 'is_container': Corosync shall run where it may neither lock
+ * memory nor set priorities. */
 char *mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf,
                         bool is_container);
 

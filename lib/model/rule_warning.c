@@ -157,7 +157,7 @@ tests_attribute(const struct mu_rule *part, const char *attribute)
            strcmp(part->attribute, attribute) == 0;
 }
 
-/* Tells whether every condition on 'attribute' is as wanted when it has the
+/* Returns whether every condition on 'attribute' is as wanted when it has the
  * value 'value'. */
 static bool
 is_satisfied_by(const struct mu_rule *rule, const char *attribute,
@@ -171,9 +171,8 @@ is_satisfied_by(const struct mu_rule *rule, const char *attribute,
                        mu_rule_is_true(*part, &input, NULL) == rule->is_or);
 }
 
-/* Tells whether the conditions on an attribute settle the rule, whatever value
- * it has: joined by "and" they exclude each other, by "or" one always holds.
- * What a condition means is asked of the condition. */
+/* Returns whether the conditions on an attribute make the rule constant: with "and" they exclude
+ * each other, with "or" one always holds. The conditions are evaluated to find out. */
 static bool
 has_constant_result(const struct mu_rule *rule, const char *attribute)
 {
@@ -269,7 +268,7 @@ mu_rule_find_warning(struct mu_arena *arena, const struct mu_rule *rule)
                    : NULL;
     case MU_RULE_DATE_SPEC:
         return date_spec_warning(arena, rule);
-    case MU_RULE_NEVER: /* The reader has said why. */
+    case MU_RULE_NEVER: /* The parser has reported the reason. */
     case MU_RULE_RESOURCE:
     case MU_RULE_OP:
         break;

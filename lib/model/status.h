@@ -125,7 +125,7 @@ enum mu_remote_state {
     MU_REMOTE_STATE_UNSET,   /* A file: it follows from the history of the connection. */
     MU_REMOTE_STATE_ONLINE,  /* Operations can be run there. */
     MU_REMOTE_STATE_HELD,    /* Not reachable at the moment: what runs there stays, nothing is
-                                asked of it, it is not fenced, its connection is started anew. */
+                                asked of it, it is not fenced, its connection is started again. */
     MU_REMOTE_STATE_UNCLEAN, /* To be fenced. */
     MU_REMOTE_STATE_DOWN,    /* Not connected, and nothing runs there. */
 };
@@ -201,7 +201,7 @@ struct mu_status_notice {
     bool is_post;
     const char *task;     /* What it is about: start, stop, promote, demote. */
     const char *about;    /* Who does that, as "INSTANCE@NODE ...". */
-    const char *news;     /* Those of them that have not begun; with 'is_post'
+    const char *news;     /* Those of them that have not started; with 'is_post'
                              those that are done. */
     const struct mu_pair *meta; /* What it says. */
     uint32_t meta_count;

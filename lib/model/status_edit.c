@@ -96,7 +96,7 @@ is_same_op_kind(const struct mu_status_op *op, const struct mu_status_op *like)
                            strcmp(op->key.name, like->key.name) == 0);
 }
 
-/* Returns a new array of all but the like of 'like', with room for one more. */
+/* Returns a copy without the entries of the same kind as 'like', with space for one more. */
 static struct mu_status_op *
 ops_without(struct mu_arena *arena, const struct mu_status_resource *resource,
             const struct mu_status_op *like, uint32_t *ret_count)

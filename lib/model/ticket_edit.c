@@ -28,7 +28,7 @@ is_free_name(const char *name)
            strlen(name) < MU_NAME_SIZE_MAX;
 }
 
-/* Sets or, with value null, forgets what is kept under a name. */
+/* Sets an attribute, or deletes it if the value is null. */
 static int
 attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket,
               const struct mu_pair *wanted, struct mu_errbuf *err)

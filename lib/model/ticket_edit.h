@@ -2,11 +2,10 @@
 #ifndef MU_MODEL_TICKET_EDIT_H
 #define MU_MODEL_TICKET_EDIT_H
 
-/* Ticket edit: what becomes of a ticket by a wish.
+/* Ticket edit: applies a request to a ticket.
  *
- * A wish is text, a change in each line: grant, revoke, standby, activate,
- * NAME=VALUE for what its keeper (booth) wants to find there again, or -NAME to
- * forget that. All of it comes about, or nothing. */
+ * A request has one change per line: grant, revoke, standby, activate, NAME=VALUE to set an
+ * attribute for the ticket manager (booth), or -NAME to delete one. It is applied atomically. */
 
 #include <stdint.h>
 

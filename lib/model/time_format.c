@@ -21,7 +21,7 @@ struct local_time {
     int32_t ms;
 };
 
-/* What stands for several letters. */
+/* Returns the expansion of a shorthand specifier. */
 static const char *
 shorthand_expansion(char letter)
 {
@@ -64,7 +64,7 @@ add_fraction(struct mu_text_buffer *text, int32_t ms, int digits)
                        all);
 }
 
-/* Returns false for a letter that is none of the calendar's. */
+/* Returns false if the specifier is not a date field. */
 static bool
 add_day(struct mu_text_buffer *text, const struct mu_rule_date *date, char letter)
 {
@@ -113,7 +113,7 @@ add_number(struct mu_text_buffer *text, const struct local_time *local_time, cha
     int hour = date->hour % 12 == 0 ? 12 : date->hour % 12;
     const struct {
         char letter;
-        int width; /* Filled with zeros; negative: with blanks. */
+        int width; /* Padded with zeros; negative: with spaces. */
         int64_t value;
     } rows[] = {
         {'C', 2, date->year / 100}, {'d', 2, date->month_day},
@@ -175,7 +175,7 @@ add_letter(struct mu_text_buffer *text, const struct local_time *local_time, int
     }
 }
 
-/* Returns 'format' with letters that stand for others replaced by these. */
+/* Returns 'format' with its shorthand specifiers expanded. */
 static const char *
 format_expand(struct mu_arena *arena, const char *format)
 {

@@ -2,11 +2,10 @@
 #ifndef MU_MODEL_TIME_FORMAT_H
 #define MU_MODEL_TIME_FORMAT_H
 
-/* Moment text: what does a point in time look like in a format of date(1)?
+/* Time format: formats a time with the specifiers of date(1).
  *
- * Words are those of the C locale. %N is the part of a second that follows the
- * dot, in six digits, or in as many as stand before the N. A letter that is not
- * known stays as it is. */
+ * Names are those of the C locale. %N is the fraction of a second, in six digits or the specified
+ * width. An unknown specifier is copied unchanged. */
 
 #include <stdint.h>
 

@@ -4,8 +4,8 @@
 #include <stddef.h>
 #include <string.h>
 
-/* A token is late when a machine is busy, not only when the network is slow: it
- * may take this many round trips before anybody worries. */
+/* A busy machine delays the token as a slow network does, so the timeout allows this many round
+ * trips. */
 enum { ROUND_TRIPS = 50 };
 
 static const struct mu_token_profile paces[] = {

@@ -2,33 +2,32 @@
 #ifndef MU_MODEL_TOKEN_PROFILE_H
 #define MU_MODEL_TOKEN_PROFILE_H
 
-/* Pace: how soon does Corosync call a silent node lost?
+/* Token profile: presets for the time after which Corosync declares a node lost.
  *
- * Operators choose a word: fast, normal or patient. Corosync wants a token
- * timeout, which grows by a step for each node above two; a node is lost when
- * the token did not come for that time and the others have then agreed, which
- * takes 1.2 times as long. The timeout is never shorter than the network
- * allows: a token that is only late costs a node. */
+ * The profiles are fast, normal and patient. Corosync's token timeout grows by a step for each node
+ * above two. A node is lost after that timeout plus the consensus timeout, which is 1.2 times as
+ * long. The timeout is never shorter than the network allows, because a late token would cause a
+ * node to be fenced. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct mu_token_profile {
-    const char *name;  /* As chosen; null: nobody has said. */
+    const char *name;  /* The selected profile; null: not specified. */
     uint32_t token_ms; /* 0: not set. */
     uint32_t step_ms;  /* Corosync's token_coefficient. */
 };
 
 enum {
-    MU_TOKEN_PROFILE_TOKEN_MS = 3000, /* What Corosync takes when nothing is set. */
+    MU_TOKEN_PROFILE_TOKEN_MS = 3000, /* Corosync's default. */
     MU_TOKEN_PROFILE_STEP_MS = 650,
     /* With a quorum device Corosync holds a new ring back until qnetd has given
      * up the lost node: up to 1.5 heartbeats of 8 s. */
     MU_TOKEN_PROFILE_DEVICE_MS = 12000,
 };
 
-/* Sets '*ret_pace' for the word 'name' in a network with this round trip; 0 us:
- * not measured. False: there is no such word. */
+/* Sets '*ret_pace' for the profile 'name' in a network with this round trip; 0 us: not measured.
+ * False: there is no such profile. */
 bool mu_token_profile_choose(const char *name, uint32_t round_trip_us,
                     struct mu_token_profile *ret_pace);
 

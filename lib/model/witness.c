@@ -108,7 +108,7 @@ port_split(char *text, const char **ret_port)
     return text;
 }
 
-/* Tells whether 'ip' names one machine, and does so without an interface. */
+/* Returns whether 'ip' names one machine, and does so without an interface. */
 static bool
 is_unicast(const uint8_t *ip)
 {

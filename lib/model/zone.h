@@ -2,13 +2,13 @@
 #ifndef MU_MODEL_ZONE_H
 #define MU_MODEL_ZONE_H
 
-/* Zone: what does a clock on the wall show?
+/* Zone: converts between UTC and local time.
  *
- * The offsets of a time zone from UTC over a few years, as a table without
- * pointers that can be copied and sent. Who can read the machine's zone makes
- * it (lib/sys/zone.h); it is the same for all who judge a rule. A zone of zeros
- * is UTC. Points in time are seconds since 1970, those of a wall clock are
- * seconds since it showed the beginning of 1970. */
+ * A zone is a table of UTC offsets over a few years. It has no pointers, so it can be copied and
+ * sent. lib/sys/zone.h builds it, and all nodes evaluate rules with the same table. A zeroed zone
+ * is UTC.
+ *
+ * Times are seconds since 1970; local times count from the start of 1970 on the local clock. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -26,7 +26,7 @@ struct mu_zone {
     struct mu_zone_change changes[MU_ZONE_CHANGES_MAX]; /* In order. */
 };
 
-/* Tells whether two zones have the same table. */
+/* Returns whether two zones have the same table. */
 bool mu_zone_is_equal(const struct mu_zone *a, const struct mu_zone *b);
 
 /* Returns what is added to UTC at a point in time. */

@@ -7,7 +7,7 @@
 #include "model/zone.h"
 
 struct mu_zone_database {
-    /* Tells whether 'name', such as Europe/Berlin, is a time zone. */
+    /* Returns whether 'name', such as Europe/Berlin, is a time zone. */
     bool (*exists)(const char *name);
     /* Fills 'zone' with its offsets around 'wall_ms'. The name "" is the zone of the machine;
      * an unknown zone is UTC. */

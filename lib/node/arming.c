@@ -166,7 +166,7 @@ others_count(const struct mu_core *core, bool are_members_counted)
     return count;
 }
 
-/* Tells whether the members grant each other's leases, whichever voter breaks a tie. */
+/* Returns whether the members grant each other's leases, whichever voter breaks a tie. */
 static bool
 has_lease_majority(const struct mu_core *core)
 {
@@ -181,7 +181,7 @@ has_lease_majority(const struct mu_core *core)
     return !site || lead > 0;
 }
 
-/* Tells whether the tie-breaker, the witness or the disks can make up for the missing nodes. */
+/* Returns whether the tie-breaker, the witness or the disks can make up for the missing nodes. */
 static bool
 may_get_lease(const struct mu_core *core)
 {
@@ -263,8 +263,8 @@ mu_arming_may_be_fenced(const struct mu_core *core)
             (report->has_lapsed && report->lease_id != core->arming.lease_id));
 }
 
-/* Only a connected guard binds, and only after an order that says NONE. The first such order
- * follows the first report, which shows whether the guard wants to bind. */
+/* Only a connected guard binds, and only after an order with NONE. The first such order follows the
+ * first report, which shows whether the guard wants to bind. */
 static bool
 may_be_bound(const struct mu_core_arming *arming)
 {
@@ -307,7 +307,7 @@ mu_arming_admit(struct mu_core *core)
     return mu_arming_may_launch(core);
 }
 
-/* After a lapse the node might have been fenced. Only a node that would know can say that it
+/* After a lapse the node might have been fenced. Only a node that would know can confirm that it
  * was not: one of two nodes is quorate alone. */
 static bool
 may_confirm(const struct mu_core *core)

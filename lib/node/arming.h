@@ -23,7 +23,7 @@ struct mu_core_arming_policy {
     bool has_disk_device;
     int64_t least_ms;
     char fault[MU_GUARD_TEXT_SIZE]; /* Why there are no terms although it is on; or empty. */
-    struct mu_digest config_digest; /* Read anew when one of these two changes, or when due. */
+    struct mu_digest config_digest; /* Read again when one of these two changes, or when due. */
     uint64_t view;
     struct mu_instant due;
 };
@@ -72,18 +72,18 @@ struct mu_instant mu_arming_deadline(const struct mu_core *core);
 /* Sends the last order of a node that has left the cluster in order. */
 void mu_arming_leave(struct mu_core *core);
 
-/* Tells whether work needs the guard's consent. */
+/* Returns whether work needs the guard's consent. */
 bool mu_arming_is_gated(const struct mu_core *core);
 
-/* Tells whether the guard uses the watchdog, or can be ordered to at any moment. */
+/* Returns whether the guard uses the watchdog, or can be ordered to at any moment. */
 bool mu_arming_needs_watchdog(const struct mu_core *core);
-/* Tells whether work may be launched now. */
+/* Returns whether work may be launched now. */
 bool mu_arming_may_launch(const struct mu_core *core);
 /* The same, and announces the work to the guard. A caller that is refused asks again later. */
 bool mu_arming_admit(struct mu_core *core);
-/* Tells whether the guard has reported that this node is bound. */
+/* Returns whether the guard has reported that this node is bound. */
 bool mu_arming_is_bound(const struct mu_core *core);
-/* Tells whether another node might have fenced this one by its lease. */
+/* Returns whether another node might have fenced this one by its lease. */
 bool mu_arming_may_be_fenced(const struct mu_core *core);
 /* Returns why a covered node is not to be armed at present, or null. */
 const char *mu_arming_find_exemption(const struct mu_core *core);

@@ -222,7 +222,7 @@ mu_connection_succeed(struct mu_core *core, const struct mu_core_link *link)
     result_report(core, pending, (struct mu_op_result){.exec_ms = core->now.ms - link->began.ms}, &params);
 }
 
-/* A node with an operation in progress cannot be told that it is empty, and would reset itself
+/* A node with an operation in progress cannot be notified that it is empty, and would reset itself
  * when its lease ends. The stop must not time out over that. */
 static bool
 is_result_awaited(const struct mu_state *state, const struct mu_pending_op *stop)

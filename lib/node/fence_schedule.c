@@ -51,7 +51,7 @@ params_add(struct mu_text_buffer *text, const struct mu_config_resource *device)
     }
 }
 
-/* Returns a digest of all that decides which device is asked what by whom. */
+/* Returns a digest of everything that determines the device queries and their executors. */
 static struct mu_digest
 devices_digest(const struct mu_state *state)
 {

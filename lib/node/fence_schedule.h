@@ -24,7 +24,7 @@ struct mu_fence_schedule_step {
     struct mu_instant next; /* When to call again. */
 };
 
-/* Tells whether this node schedules checks. */
+/* Returns whether this node schedules checks. */
 bool mu_fence_schedule_is_active(const struct mu_core *core);
 
 /* Call only while the schedule is active. */

@@ -41,7 +41,7 @@ has_watchdog(const struct mu_core *core)
     return core->has_watchdog || mu_arming_is_bound(core);
 }
 
-/* Most agents refuse to stop a promoted instance, and the state no longer tells the role. */
+/* Most agents refuse to stop a promoted instance, and the state no longer records the role. */
 static void
 round_start(struct mu_core *core)
 {
@@ -158,7 +158,7 @@ stop_all(struct mu_core *core)
     round_finish(core);
 }
 
-/* Tells whether this node must be fenced, say because a stop failed, and no node can do
+/* Returns whether this node must be fenced, for example because a stop failed, and no node can do
  * it: there is no quorum, or no device has worked. */
 static bool
 is_unfenceable(struct mu_core *core)

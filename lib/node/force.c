@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Forced operation, the local part: when this node asks to go on without a
- * majority.
+/* Forced operation, the local part: when this node asks to continue without a majority.
  *
- * An administrator's confirmation is about the membership in which it was
- * given: it is discarded when a node joins or leaves Corosync's ring. The
- * replicated part is in apply_force.c; see muster-protocol(7), FORCED
- * OPERATION. */
+ * An administrator's confirmation is about the membership in which it was given: it is discarded
+ * when a node joins or leaves Corosync's ring. The replicated part is in apply_force.c; see
+ * muster-protocol(7), FORCED OPERATION. */
 
 #include <errno.h>
 #include <string.h>
@@ -110,8 +108,7 @@ obstacle_find(struct mu_core *core)
     return NULL;
 }
 
-/* Asks the members to go on alone; 'ids' are the nodes that are confirmed to be
- * off. */
+/* Asks the members to continue alone; 'ids' are the nodes that are confirmed to be off. */
 static struct mu_outbox_entry *
 force_enqueue(struct mu_core *core, struct mu_request request,
               const char *ids)

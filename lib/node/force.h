@@ -64,7 +64,7 @@ void mu_force_end(struct mu_core *core);
 
 /* conflict.c: the state is replaced, so what was found against the former one is void. */
 void mu_conflict_reset(struct mu_core *core);
-/* Tells whether 'xml', the content of the newest revision of 'log', conflicts with the
+/* Returns whether 'xml', the content of the newest revision of 'log', conflicts with the
  * state, and keeps it if so. */
 bool mu_conflict_check(struct mu_core *core, struct mu_span xml,
                        const struct mu_revisions *log);

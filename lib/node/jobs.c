@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Jobs in the core: requests about them, the runs of this node, and what the
- * coordinator wants to run next.
+/* Jobs in the core: job requests, the runs of this node, and the coordinator's scheduling.
  *
- * Nothing here changes the table: whatever is wanted becomes an entry, and what the
- * table says once a majority has it on disk is done. */
+ * This module never changes the job table directly. Each change becomes an entry, and takes effect
+ * once a majority has stored it. */
 
 #include "replica/job_context.h"
 
@@ -27,9 +26,9 @@ enum { PICK_SUBMISSION_FACTOR = 10 };
 enum { PICK_JOBS_PER_ROW = 10 };
 /* Time passes for jobs, too. */
 static const int64_t PICK_MS_MAX = 1000;
-/* So long a node that is to be empty waits for runs to end by themselves. */
+/* How long a drain waits for runs to finish. */
 static const int64_t DRAIN_MS = 300000;
-/* So long after its last due time is remembered of a schedule that there is no more. */
+/* How long the series of a removed schedule is kept after its last due time. */
 static const int64_t SERIES_EXPIRY_MS = 600000;
 enum { ENTRIES_MAX = MU_RUNS_ENTRIES_MAX };
 

@@ -25,26 +25,26 @@ struct mu_core_jobs {
     struct mu_runs_stamp pick_seen;
     uint64_t pick_ends;        /* Changes when a run finishes; as of the last pick. */
     int64_t pick_wall_ms;      /* The time of the state at the last pick. */
-    uint64_t pick_sequence;    /* Of a JOBS of ours that is under way, or 0. */
+    uint64_t pick_sequence;    /* The sequence of this node's pending JOBS message, or 0. */
     struct mu_instant pick_sent;
     struct mu_core_drain drains[MU_NODES_COUNT_MAX];
     uint32_t drains_count;
 };
 
-/* jobs.c: submissions, words about jobs, and ends of runs. */
+/* jobs.c: submissions, control requests, and ends of runs. */
 void mu_jobs_request(struct mu_core *core, const struct mu_event_job *event);
 void mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event);
-/* Begins and ends runs as the table says, and tells the others how they ended; as
- * coordinator, says what is to run where. Called after every event. */
+/* Starts and stops runs according to the job table, and reports their results. The coordinator also
+ * assigns tasks to nodes. Called after every event. */
 void mu_jobs_consider(struct mu_core *core);
 struct mu_instant mu_jobs_deadline(const struct mu_core *core);
 /* This node's message 'sequence' was delivered to it. */
 void mu_jobs_delivered(struct mu_core *core, uint64_t sequence);
 /* The state that asked for runs is gone: the next one asks again. */
 void mu_jobs_disown(struct mu_core *core);
-/* This node leaves in order: what runs here has to end, unless people look after it. */
+/* Stops the local runs for a clean shutdown, unless the node is in maintenance. */
 void mu_jobs_leave(struct mu_core *core);
-/* What runs here has to end: this node was fenced. */
+/* Stops all local runs, because this node was fenced. */
 void mu_jobs_stop_all(struct mu_core *core);
 /* Stops the runs on a node that are bound to the instance 'resource', or to its group or clone. */
 void mu_jobs_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource);

@@ -28,7 +28,7 @@ mu_lease_report_is_lapsed(const struct mu_core *core, const char *node)
     return found && mu_fence_lease_status(found).state == MU_LEASE_LAPSED;
 }
 
-/* Starts '*since' unless it runs. Tells whether it has lasted; if not, asks for a step then. */
+/* Starts '*since' unless it runs. Returns whether it has lasted; if not, asks for a step then. */
 static bool
 has_lasted(struct mu_core *core, struct mu_instant *since, int64_t duration_ms)
 {

@@ -26,7 +26,7 @@ struct mu_instant mu_lease_report_deadline(const struct mu_core *core);
 /* Publishes that a node which leaves its resources running is being disarmed. */
 void mu_lease_report_leave(struct mu_core *core);
 
-/* Tells whether 'node' has published that it cannot start anything. */
+/* Returns whether 'node' has published that it cannot start anything. */
 bool mu_lease_report_is_lapsed(const struct mu_core *core, const char *node);
 
 #endif /* MU_NODE_LEASE_REPORT_H */

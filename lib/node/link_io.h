@@ -18,13 +18,13 @@ enum mu_link_change {
     MU_LINK_CLOSED, /* Or it could not be opened. The id is not used again. */
 };
 
-/* A link is quiet if no input waits to be read, and it has neither been opened nor received any
- * for so long. Only the transport can tell that from a daemon that is behind with its work. */
+/* A link is quiet if no input waits to be read, and it has neither been opened nor received any for
+ * so long. Only the transport can distinguish that from a daemon that is behind with its work. */
 enum { MU_LINK_QUIET_MS = 1500 };
 
 enum mu_link_fault {
     MU_LINK_FAULT_UNREACHABLE, /* No answer, or no route. */
-    MU_LINK_FAULT_UNRESOLVED,  /* The name has no address, which says nothing about the node. */
+    MU_LINK_FAULT_UNRESOLVED,  /* The name has no address, which proves nothing about the node. */
     MU_LINK_FAULT_REFUSED,     /* The machine answers, but nothing listens on the port. */
     MU_LINK_FAULT_HANDSHAKE,   /* No key, a wrong key, or another program listens. */
     MU_LINK_FAULT_HANGUP,      /* The peer has closed or reset the connection. */
@@ -33,7 +33,7 @@ enum mu_link_fault {
 };
 
 struct mu_event_link {
-    uint64_t id; /* Of MU_EFFECT_LINK_OPEN. */
+    uint64_t id; /* The id of MU_EFFECT_LINK_OPEN. */
     enum mu_link_change change;
     const char *cluster;      /* OPENED: an identity that all members, and only these, share. */
     struct mu_span bytes;     /* FRAME */

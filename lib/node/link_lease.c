@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Grants the lease of a remote node, and tells it whether it holds work.
+/* Grants the lease of a remote node, and notifies it whether it holds work.
  *
  * A BEAT of the node is granted only after a LINKS message that was sent later has come back in a
  * view with quorum. The lease then ends within its length of a moment at which the cluster still

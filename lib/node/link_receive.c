@@ -16,7 +16,7 @@ enum {
     PROCESSORS_MAX = 1 << 16,
 };
 
-/* After MOVED, the new executor has so long to tell the cluster. */
+/* After MOVED, the new executor has this long to notify the cluster. */
 static const int64_t HANDOVER_MS = 3000;
 /* For a machine that has accepted the connection. A new try would only add to its load. */
 static const int64_t HANDSHAKE_MS = 6000;

@@ -40,7 +40,7 @@ struct mu_link_lease {
     uint64_t waiting_round;  /* The round of LINKS in which it arrived. */
     uint64_t number;         /* The newest confirmed BEAT; or 0. */
     uint64_t disarming_count; /* Terms are outdated until it has read so many BEAT frames. */
-    bool has_sent_empty;      /* The newest BEAT to the node has said so. */
+    bool has_sent_empty;      /* The newest BEAT has reported that the node has no work. */
     uint64_t empty_serial;   /* Of the execution when 'is_empty' was found. */
     bool is_empty;
 };
@@ -65,7 +65,7 @@ struct mu_core_link {
     /* From WELCOME. */
     char boot_id[MU_NAME_SIZE_MAX];
     char release[64];
-    uint32_t version; /* Of the link protocol. */
+    uint32_t version; /* The version of the link protocol. */
     uint64_t incarnation;
     struct mu_state_link previous;
     uint64_t sequence;
@@ -75,7 +75,7 @@ struct mu_core_link {
     enum mu_link_cause cause;             /* LOST */
     char reason[MU_CHANGE_TEXT_SIZE_MAX]; /* LOST, or why the last try has failed. */
     bool has_change;                        /* It is on the list for the next LINKS. */
-    struct mu_instant report_due;           /* The same news is not sent again before. */
+    struct mu_instant report_due;           /* The same report is not repeated before this time. */
 
     struct mu_instant beat_due;
     uint64_t beats_sent;
@@ -138,13 +138,13 @@ void mu_links_record_takeover(struct mu_core *core, const struct mu_core_link *l
 void mu_links_reconcile(struct mu_core *core, uint32_t node_id);
 /* Closes all without a report: the state that gave them to this member is gone. */
 void mu_links_close_all(struct mu_core *core);
-/* Tells whether operations wait, so that a partition with quorum can take the links. */
+/* Returns whether operations wait, so that a partition with quorum can take the links. */
 bool mu_links_is_yielding(const struct mu_core *core);
 /* Returns a number that no other link has had if this member commands the node; else 0. */
 uint64_t mu_links_session(const struct mu_core *core, uint32_t node_id);
 /* Sends a JOB frame; it is dropped without a session. */
 void mu_links_send_job(struct mu_core *core, uint32_t node_id, struct mu_span payload);
-/* Tells whether work may start on the node now. */
+/* Returns whether work may start on the node now. */
 bool mu_links_admit(struct mu_core *core, uint32_t node_id);
 /* Called after every event. */
 void mu_links_consider(struct mu_core *core);
@@ -164,7 +164,7 @@ void mu_link_report_delivered(struct mu_core *core, uint64_t sequence);
 void mu_link_lease_beat(struct mu_core *core, struct mu_core_link *link);
 void mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
                            const struct mu_link_beat *beat);
-/* Tells the node whether it holds work, before its connection is stopped. */
+/* Notifies the node whether it holds work, before its connection is stopped. */
 void mu_link_lease_release(struct mu_core *core, struct mu_core_link *link);
 bool mu_link_lease_admit(struct mu_core *core, struct mu_core_link *link);
 /* The same for work that arrives by a live migration, and so not through this link. */

@@ -14,20 +14,20 @@
 #include "replica/body.h"
 
 enum {
-    /* A daemon that has not said HELLO within this time is left out; an
-     * announced view that was not delivered is announced again. */
+    /* A daemon that has not sent HELLO within this time is left out; an announced view that was not
+     * delivered is announced again. */
     MU_VIEW_SILENCE_MS = 3000,
-    /* Rings that hear each other have merged within this time. */
+    /* Rings that can reach each other have merged within this time. */
     MU_VIEW_MERGE_MS = 1000,
 };
 
-/* What a daemon of the ring has said of itself. */
+/* The HELLO of a daemon in the ring. */
 struct mu_core_hello {
     uint32_t node_id;
     uint32_t pid;
-    uint64_t incarnation; /* 0: it has not said anything. */
+    uint64_t incarnation; /* 0: no HELLO was received. */
     struct mu_body_hello body;
-    bool is_outside; /* It came into the group after the view, and was not let in. */
+    bool is_outside; /* It joined the group after the view, and was not admitted. */
 };
 
 /* The ring and its view. */
@@ -42,21 +42,21 @@ struct mu_core_membership {
     struct mu_group_member members[MU_MEMBERS_COUNT_MAX];
     uint32_t members_count;
     bool is_in_group;         /* We are among 'members'. */
-    bool is_quorum_known;     /* Corosync has said whether it is quorate. */
-    bool is_quorate;          /* What it said. */
+    bool is_quorum_known;     /* Corosync has reported whether it is quorate. */
+    bool is_quorate;          /* As reported by Corosync. */
     struct mu_ring_id quorum_ring; /* For which ring. */
-    struct mu_instant quorum_lost; /* When it said last that there is none any more. */
+    struct mu_instant quorum_lost; /* When Corosync last reported the loss of quorum. */
     uint32_t linked_count;    /* These two as in mu_event_quorum. */
     int64_t round_ms;
-    bool is_objecting;        /* We were left out before we could speak. */
+    bool is_objecting;        /* This node was excluded before it could send HELLO. */
     bool is_hello_sent;
-    struct mu_instant hello_due; /* When an objection is said again. */
+    struct mu_instant hello_due; /* When an objection is resent. */
     bool is_decided;          /* A view was announced in this ring. */
     bool is_view_sent;        /* By us, and not delivered yet. */
     struct mu_instant view_deadline; /* For silent members, lost sends. */
-    struct mu_instant let_in_deadline; /* Of the others, who have a view. */
-    struct mu_instant objection_deadline; /* Who was left out can object until
-                                             then to a start from a disk. */
+    struct mu_instant let_in_deadline; /* For admission to the view of the other nodes. */
+    /* Until then, an excluded node can object to a cold start. */
+    struct mu_instant objection_deadline;
     struct mu_core_hello hellos[MU_MEMBERS_COUNT_MAX];
     uint32_t hellos_count;
     struct mu_group_member excluded[MU_MEMBERS_COUNT_MAX];
@@ -65,18 +65,18 @@ struct mu_core_membership {
                                                           us. */
     uint32_t others_count;
     bool is_refusing;         /* We stay out of a view; 'others' are its unsupported members. */
-    struct mu_instant synced_due; /* When we say that we have the state; 0: said. */
+    struct mu_instant synced_due; /* When to confirm the state transfer; 0: confirmed. */
     bool is_hot;              /* The state is what the group had agreed on. */
     bool was_away;            /* From the group, since the newest view of that state. */
     bool is_outvoted;         /* It had no quorum since it was last complete. */
-    bool is_waiting_logged;     /* "Waiting for nodes" was said once. */
+    bool is_waiting_logged;     /* "Waiting for nodes" was logged once. */
 
     bool shows_stored;        /* 'state' is the disk's, for users, while we wait. */
     struct mu_instant sync_deadline; /* The state must have arrived by then. */
     struct mu_core_splits splits;
 };
 
-/* view.c: who is here? */
+/* view.c: membership. */
 void mu_view_ring(struct mu_core *core, const struct mu_event_ring *event);
 void mu_view_group(struct mu_core *core, const struct mu_event_group *event);
 void mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event);
@@ -94,13 +94,13 @@ struct mu_instant mu_view_deadline(const struct mu_core *core);
 /* Node id of the coordinator among the members that are still there; 0 when
  * there is none. */
 uint32_t mu_view_coordinator(const struct mu_core *core);
-/* Tells whether another member could coordinate in our place. */
+/* Returns whether another member could coordinate in our place. */
 bool mu_view_has_successor(const struct mu_core *core);
 /* How long Corosync may need to take a node back that answers on its links. */
 int64_t mu_view_rounds_ms(const struct mu_core *core);
 /* Until when a ring without quorum is taken for one of a moment, which is to cost nothing. */
 struct mu_instant mu_view_quorum_awaited(const struct mu_core *core);
-/* Gives the state up and joins the group anew. */
+/* Discards the state and rejoins the group. */
 void mu_view_rejoin(struct mu_core *core, const char *why);
 
 /* Helpers of the view machine's two files. */
@@ -125,8 +125,8 @@ void mu_gather_repeat_hello(struct mu_core *core);
 void mu_gather_consider(struct mu_core *core);
 struct mu_instant mu_gather_deadline(const struct mu_core *core);
 bool mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b);
-/* Keeps the members of a view that leaves us out: they alone can let us in; and
- * tells whether any of them is still in the group. */
+/* Records the members of a view that excludes this node, because only they can admit it; and
+ * returns whether any of them is still in the group. */
 void mu_gather_learn_others(struct mu_core *core,
                             const struct mu_body_view *view);
 bool mu_gather_has_others(const struct mu_core *core);

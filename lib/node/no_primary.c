@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* No primary: the promoted instance is gone, and no plan names another.
+/* No primary: runs a monitor early when a clone has lost its promoted instance and no plan promotes
+ * another.
  *
- * Agents of databases choose the next one in their monitors, once they have heard of the
- * demotion. So the next run is brought forward to when the plan has no more to tell them.
- * That is what good luck would do: the runs after it keep their distance. */
+ * Database agents choose the successor in their monitor, after the notification of the demotion.
+ * The next monitor therefore runs as soon as the plan has no more notifications. Later runs keep
+ * their interval. */
 
 #include <string.h>
 
@@ -18,7 +19,7 @@ meta_equals(const struct mu_pending_op *notify, const char *name, const char *va
     return actual && strcmp(actual, value) == 0;
 }
 
-/* Of several monitors one is enough: each more would hold up the promotion. */
+/* One monitor is enough; more would delay the promotion. */
 static void
 monitor_mark(struct mu_agents *agents, const char *resource, bool has_no_primary)
 {

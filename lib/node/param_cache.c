@@ -9,7 +9,7 @@
 
 static const size_t COMPACT_SIZE_MIN = (size_t)1 << 20;
 
-/* Tells whether the state knows anything of a resource on this node. */
+/* Returns whether the state knows anything of a resource on this node. */
 static bool
 has_history(const struct mu_core *core, const char *resource)
 {

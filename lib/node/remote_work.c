@@ -67,7 +67,7 @@ node_wake(struct mu_core *core, struct mu_remote_work_node *node)
     core->remote_work.due = core->now;
 }
 
-/* The node is told everything again, from a new list of its runs. */
+/* All orders are resent to the node, from a new list of its runs. */
 static void
 node_disown(struct mu_core *core, struct mu_remote_work_node *node)
 {
@@ -275,7 +275,7 @@ mu_remote_work_vacate(struct mu_core *core, uint32_t node_id)
 
 /* ---- From a node ---------------------------------------------------------------------- */
 
-/* A run that the table does not have yet reports its end again when it is begun. */
+/* A run that the table does not have yet reports its end again when it is started. */
 static bool
 end_receive(struct mu_core *core, struct mu_remote_work_node *node, const struct mu_work *work)
 {
@@ -344,7 +344,7 @@ mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span pa
                    : "has sent an invalid load report";
     }
     if (work.type == MU_WORK_END && core->phase != MU_CORE_ACTIVE) {
-        node_disown(core, node); /* The node repeats the end when its runs are begun again. */
+        node_disown(core, node); /* The node repeats the end when its runs are started again. */
         return NULL;
     }
     if (work.type == MU_WORK_END) {

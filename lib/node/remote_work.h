@@ -3,10 +3,10 @@
 #define MU_NODE_REMOTE_WORK_H
 
 /* Remote work: the executor's side of remote/work.h. It drives the runs of the remote nodes that
- * this member executes (runs.h), tells them what to measure, and relays node queries.
+ * this member executes (runs.h), sends them what to measure, and relays node queries.
  *
- * Invariants: each session starts with SYNC, and then gets all of the node's runs again. A node
- * can report only on its own runs, and reply only to what it was asked. */
+ * Invariants: each session starts with SYNC, and then gets all of the node's runs again. A node can
+ * report only on its own runs, and reply only to what it was asked. */
 
 #include "node/load_attributes.h"
 #include "node/runs.h"

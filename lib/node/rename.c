@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Renamed nodes: the configuration follows when Corosync has another name for a
- * node id.
+/* Renamed nodes: the configuration follows when Corosync has another name for a node id.
  *
- * The coordinator renames the node's entry, with its attributes, and the
- * location constraints and rules that name it. Fencing is left alone: the id
- * might belong to another machine now, which the old device would not switch. */
+ * The coordinator renames the node's entry, with its attributes, and the location constraints and
+ * rules that name it. Fencing is not changed: the id might belong to another machine now, which the
+ * old device would not fence. */
 
 #include <string.h>
 

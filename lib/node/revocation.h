@@ -33,7 +33,7 @@ struct mu_instant mu_revocation_deadline(const struct mu_core *core);
 /* Writes the unanswered revocations into 'order'. Returns whether that has changed it. */
 bool mu_revocation_fill(const struct mu_core *core, struct mu_guard_order *order);
 
-/* Tells whether an SBD fence device runs its agent here, because the daemon sbd is running. */
+/* Returns whether an SBD fence device runs its agent here, because the daemon sbd is running. */
 bool mu_revocation_is_left_to_sbd(const struct mu_core *core);
 
 #endif /* MU_NODE_REVOCATION_H */

@@ -69,7 +69,7 @@ binding_remove(struct mu_runs *runs, uint64_t number)
 
 /* ---- Stopping ------------------------------------------------------------------------- */
 
-/* Returns false if the run was told to end before. */
+/* Returns false if the run was ordered to stop before. */
 static bool
 stop_record(struct mu_runs *runs, uint64_t number)
 {
@@ -122,7 +122,7 @@ mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resou
 {
     const struct mu_config *config = core->state.config;
     const struct mu_jobs *jobs = &core->state.jobs;
-    /* A former executor might have started the runs that this one has not begun yet. */
+    /* A former executor might have started the runs that this one has not started yet. */
     size_t inherited = is_local_node(core, runs) ? 0 : runs->numbers.count;
     uint32_t at = config && runs->bindings.count + inherited > 0
                       ? mu_state_find_primitive(config, resource)
@@ -148,8 +148,8 @@ mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resou
     }
 }
 
-/* Without quorum runs end where services do: others will begin them again once this
- * node is known to be dead, and what both write to must not suffer meanwhile. */
+/* Without quorum, runs stop if resources do. Other nodes restart them once this node is known to be
+ * down, and shared data must not be corrupted meanwhile. */
 bool
 mu_runs_must_stop(const struct mu_core *core)
 {
@@ -344,9 +344,8 @@ may_report(const struct mu_core *core, const struct mu_runs *runs)
     return core->state.is_complete && runs->prefetched <= 1;
 }
 
-/* What the table does not know any more is over for good; but only a state that has all that
- * was ever decided can say so. What was decided under another one may still be a proposal in
- * this. */
+/* A run that the table no longer has is finished, but only a complete state proves that. An entry
+ * committed under another state might still be a proposal in this one. */
 void
 mu_runs_report(struct mu_core *core, struct mu_runs *runs)
 {

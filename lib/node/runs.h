@@ -2,13 +2,13 @@
 #ifndef MU_NODE_RUNS_H
 #define MU_NODE_RUNS_H
 
-/* Runs: starts and stops the runs of one node as the job table says, and reports their ends.
+/* Runs: starts and stops the runs of one node according to the job table, and reports their ends.
  *
- * The node is this member, or a remote node that it executes. Both get the same orders, as
- * effects or as messages (remote_work.h).
+ * The node is this member, or a remote node that it executes. Both get the same orders, as effects
+ * or as messages (remote_work.h).
  *
- * Invariants: runs start in the order of their numbers. The end of a run is reported until the
- * job table has it. */
+ * Invariants: runs start in the order of their numbers. The end of a run is reported until the job
+ * table has it. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,7 +38,7 @@ struct mu_runs_binding {
     char resource[MU_NAME_SIZE_MAX]; /* A primitive, group or clone. */
 };
 
-/* What the table of jobs, and what is to follow from it, depends on. */
+/* Identifies the state that the job table and its effects depend on. */
 struct mu_runs_stamp {
     uint64_t decided;
     uint64_t epoch;
@@ -48,13 +48,13 @@ struct mu_runs_stamp {
 };
 
 struct mu_runs {
-    struct mu_arena *arena; /* Of the vectors. */
+    struct mu_arena *arena; /* The arena of the vectors. */
     uint32_t node_id;
     uint64_t life;
     MU_VEC(uint64_t) numbers; /* The runs that the table has for this life, in order. */
-    uint64_t last_started;           /* Those up to this number were begun; 0 when the state is new. */
+    uint64_t last_started;           /* Those up to this number were started; 0 when the state is new. */
     bool is_waiting;          /* One of them could not start yet. */
-    MU_VEC(uint64_t) stops;   /* Runs that were told to end. */
+    MU_VEC(uint64_t) stops;   /* Runs that were ordered to stop. */
     MU_VEC(struct mu_runs_end) ends;
     struct mu_wave wave;
     MU_VEC(struct mu_runs_binding) bindings; /* Kept when the state is replaced. */
@@ -86,7 +86,7 @@ struct mu_instant mu_runs_deadline(const struct mu_core *core, const struct mu_r
 /* Stops the runs up to the number 'last'. */
 void mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last);
 
-/* Tells whether mu_runs_stop() lets the run 'number' continue: the command of a cluster update,
+/* Returns whether mu_runs_stop() lets the run 'number' continue: the command of a cluster update,
  * except on a remote node that would reset itself if its lease ended during a run. */
 bool mu_runs_is_exempt_from_stop(const struct mu_core *core, uint64_t number);
 /* Stops the runs that are bound to the instance 'resource', or to its group or clone. */
@@ -95,7 +95,7 @@ void mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *
 /* Whether no-quorum-policy requires that runs stop. */
 bool mu_runs_must_stop(const struct mu_core *core);
 
-/* Forgets what was ordered, so that all is ordered again. */
+/* Discards what was ordered, so that all is ordered again. */
 void mu_runs_disown(struct mu_runs *runs);
 
 #endif /* MU_NODE_RUNS_H */

@@ -120,8 +120,8 @@ may_probe_follow(const struct mu_state *state, uint32_t node_id)
                       action->op.interval_ms == 0 && action->run != MU_RUN_DONE);
 }
 
-/* Tells whether the scheduler probes the primitive on every member; see sched/probe.c. To wait for
- * a probe that never comes would keep an empty node from being armed, or have it reset. */
+/* Returns whether the scheduler probes the primitive on every member; see sched/probe.c. To wait
+ * for a probe that never comes would keep an empty node from being armed, or have it reset. */
 static bool
 is_probe_certain(const struct mu_state *state, uint32_t primitive)
 {
@@ -162,7 +162,7 @@ mu_work_assess(const struct mu_state *state, uint32_t node_id)
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
     enum mu_guard_work work;
 
-    /* Whoever has asked for this node to be fenced expects a reset. */
+    /* A request to fence this node implies a reset. */
     if (node && node->state == MU_NODE_STATE_UNCLEAN) {
         return MU_GUARD_WORK_SOME;
     }

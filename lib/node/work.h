@@ -15,19 +15,19 @@
 #include "guard/control.h"
 #include "replica/state.h"
 
-/* Tells whether 'op' makes a resource active or promoted on its node, or moves it live. */
+/* Returns whether 'op' makes a resource active or promoted on its node, or moves it live. */
 bool mu_work_is_launch(const struct mu_pending_op *op);
 
 /* Returns what 'state' shows of the member 'node_id'. */
 enum mu_guard_work mu_work_assess(const struct mu_state *state, uint32_t node_id);
 
-/* Tells whether the history and the pending operations of the remote 'node' show no work. */
+/* Returns whether the history and the pending operations of the remote 'node' show no work. */
 bool mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Returns the ids of the nodes that have runs, or that a live migration might have reached. */
 const struct mu_map *mu_work_list_busy_nodes(struct mu_arena *arena, const struct mu_state *state);
 
-/* Tells whether a resource is unmanaged or in maintenance on the node. A user can then start
+/* Returns whether a resource is unmanaged or in maintenance on the node. A user can then start
  * it there without a trace in the state. */
 bool mu_work_has_unmanaged(const struct mu_state *state, uint32_t node_id);
 

@@ -15,7 +15,7 @@ struct mu_procedure_poll mu_balance_step_poll(struct mu_arena *arena,
 struct mu_procedure_step mu_balance_step_compute(struct mu_arena *arena,
                                                  const struct mu_procedure_input *input);
 
-/* Tells whether the newest stored change has become a revision. */
+/* Returns whether the newest stored change has become a revision. */
 bool mu_balance_step_is_committed(const struct mu_state *state);
 
 #endif /* MU_PROCEDURE_BALANCE_STEP_H */

@@ -16,7 +16,7 @@ mu_drill_override_is_own(const struct mu_drill_progress *progress, int64_t until
     return until_ms == progress->until_ms || until_ms == progress->former_until_ms;
 }
 
-/* Tells whether the current stage has any override. */
+/* Returns whether the current stage has any override. */
 bool mu_drill_override_is_needed(const struct mu_drill_record *drill);
 
 /* Replaces the drill's overrides in 'cib' by those of its stage. Returns 0 or a negative errno. */

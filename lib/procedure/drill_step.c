@@ -71,7 +71,7 @@ mu_drill_step_is_home(const struct mu_drill_service *service, struct mu_drill_no
     return nodes.count >= service->home.count;
 }
 
-/* Tells whether transient promotion scores permit a promotion at home. */
+/* Returns whether transient promotion scores permit a promotion at home. */
 static bool
 has_score(const struct stepping *work, const struct mu_drill_service *service)
 {
@@ -241,7 +241,7 @@ wait_find(const struct stepping *work)
                                          work->input->is_idle ? MU_DRILL_WAIT_NONE : MU_DRILL_WAIT_IDLE};
 }
 
-/* Tells whether a user has overruled what the stage waits for. */
+/* Returns whether a user has overruled what the stage waits for. */
 static bool
 is_overruled(const struct stepping *work)
 {

@@ -50,13 +50,13 @@ struct mu_procedure_step {
     struct mu_request request; /* A new configuration; present if 'request.xml' is not empty. */
     bool is_warning;           /* The message of the request is logged as a warning. */
     bool is_disruptive;        /* The step is valid only for the state that it was computed from. */
-    uint64_t version;          /* Of that state. */
+    uint64_t version;          /* The version of that state. */
     struct mu_procedure_notice notice;
     int64_t reviewed_ms;
 };
 
-/* Tells whether each change of 'state' can make a step due. Otherwise only a new configuration, the
- * load or time can. */
+/* Returns whether each change of 'state' can make a step due. Otherwise only a new configuration,
+ * the load or time can. */
 bool mu_procedure_is_open(const struct mu_state *state);
 
 /* Costs no plan. */
@@ -66,7 +66,7 @@ struct mu_procedure_poll mu_procedure_poll(struct mu_arena *arena,
 struct mu_procedure_step mu_procedure_step(struct mu_arena *arena,
                                            const struct mu_procedure_input *input);
 
-/* Tells whether 'step' still applies, now that the cluster is as in 'input'. */
+/* Returns whether 'step' still applies, now that the cluster is as in 'input'. */
 bool mu_procedure_step_is_valid(const struct mu_procedure_step *step,
                                 const struct mu_procedure_input *input);
 

@@ -126,7 +126,7 @@ is_online(const struct mu_state *state, const struct mu_update_node *node)
     return machine && machine->state == MU_NODE_STATE_ACTIVE;
 }
 
-/* Tells whether the command has succeeded, and no reboot has been ordered. */
+/* Returns whether the command has succeeded, and no reboot has been ordered. */
 static bool
 lacks_only_reboot(const struct mu_update_node *node)
 {
@@ -134,7 +134,7 @@ lacks_only_reboot(const struct mu_update_node *node)
            (node->phase <= MU_UPDATE_NODE_DRAINING || node->phase == MU_UPDATE_NODE_UPDATED);
 }
 
-/* Tells whether nothing suggests that the update has damaged the node. */
+/* Returns whether nothing suggests that the update has damaged the node. */
 static bool
 is_intact(const struct stepping *work, const struct mu_update_node *node)
 {

@@ -11,7 +11,7 @@
 #include "procedure/procedure_step.h"
 #include "whatif/update_plan.h"
 
-/* Tells cheaply whether mu_update_step() might find something to do. */
+/* Checks cheaply whether mu_update_step() might find something to do. */
 bool mu_update_step_is_due(const struct mu_state *state);
 
 /* Requires mu_update_step_is_due(). The result is on 'arena'. */
@@ -21,7 +21,7 @@ struct mu_procedure_step mu_update_step(struct mu_arena *arena,
 /* Returns the update of 'state' as its first step leaves it: each node is pending or skipped. */
 struct mu_update mu_update_step_select_nodes(struct mu_arena *arena, const struct mu_state *state);
 
-/* Returns the planner's input for the pending nodes of 'update'. */
+/* Returns the scheduler's input for the pending nodes of 'update'. */
 struct mu_update_plan_input mu_update_step_list_pending(struct mu_arena *arena,
                                                         const struct mu_procedure_input *input,
                                                         const struct mu_update *update);

@@ -17,7 +17,7 @@ struct mu_masker {
     /* Set by the owner. */
     struct mu_arena *arena; /* Holds 'secrets'. */
     mu_secret_values *secrets;
-    /* Tells whether an agent marks the <nvpair> as private; or null. */
+    /* Returns whether an agent marks the <nvpair> as private; or null. */
     bool (*is_private)(void *user, const struct mu_doc_element *pair);
     void *user;
 

@@ -20,7 +20,7 @@ json_t *mu_observation_of_readings(const struct mu_status_context *context, cons
 /* Returns a digest of the fields of mu_observation_of_daemon(), which is much cheaper. */
 struct mu_digest mu_observation_digest_daemon(const struct mu_status_context *context);
 
-/* Returns a sight with the fields of all groups, borrowed from 'fields' or on 'arena'. */
+/* Returns a status context with the fields of all groups, borrowed from 'fields' or on 'arena'. */
 struct mu_status_context mu_observation_read(const json_t *fields, struct mu_arena *arena);
 
 /* Returns 'fields' as the bytes of an entry. */

@@ -19,7 +19,7 @@ struct mu_past {
     struct mu_status_context sight;
 };
 
-/* Sets the sight to the state of 'player' at 'wall_ms'. It borrows from the player. */
+/* Sets the status context to the state of 'player' at 'wall_ms'. It borrows from the player. */
 void mu_past_open(struct mu_past *past, const struct mu_player *player, int64_t wall_ms);
 
 /* Returns the result of the request 'name' with the field "recorded", a new reference; or null

@@ -33,7 +33,7 @@ struct mu_recorder {
     bool (*emit)(void *user, const struct mu_recorder_batch *batch);
     void *user;
 
-    struct mu_arena arena; /* Of one batch. */
+    struct mu_arena arena; /* The arena of one batch. */
     struct mu_writer writer;
     struct mu_recorder_batch batch;
     bool is_open;        /* A segment is being recorded. */

@@ -2,7 +2,7 @@
 #ifndef MU_REMOTE_API_FRAME_H
 #define MU_REMOTE_API_FRAME_H
 
-/* Ask: the content of ASK and ANSWER frames, which carry muster-api(7) for the clients on a
+/* API frame: the content of ASK and ANSWER frames, which carry muster-api(7) for the clients on a
  * remote node. The number of the frame identifies the client on its link.
  *
  * Invariants: decoding is total. A client has at most one unanswered request. The chunks of one

@@ -41,7 +41,7 @@ struct mu_ledger_actions mu_ledger_receive(struct mu_ledger *ledger, const struc
 struct mu_work mu_ledger_end(struct mu_ledger *ledger, uint64_t number,
                              const struct mu_job_result *result);
 
-/* Tells whether a run might be active. */
+/* Returns whether a run might be active. */
 bool mu_ledger_is_busy(const struct mu_ledger *ledger);
 
 #endif /* MU_REMOTE_LEDGER_H */

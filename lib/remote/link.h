@@ -76,7 +76,7 @@ struct mu_link_take {
 };
 
 struct mu_link_welcome {
-    uint32_t version;    /* Of this link. */
+    uint32_t version;    /* The version of this link. */
     const char *release; /* Of the daemon, for users. */
     const char *boot_id;
     uint64_t incarnation;
@@ -118,7 +118,7 @@ struct mu_link_done {
     struct mu_exec_result result; /* Without 'exec_id' and 'output'. */
     const struct mu_pair *params; /* With which an operation with a sequence has run. */
     uint32_t params_count;
-    bool has_moved; /* A live migration from this node has begun that no executor knows of. */
+    bool has_moved; /* A live migration from this node has started that no executor knows of. */
 };
 
 struct mu_link_frame {
@@ -153,7 +153,7 @@ mu_link_terms_equal(struct mu_link_terms a, struct mu_link_terms b)
     return a.lease_ms == b.lease_ms && a.watchdog_ms == b.watchdog_ms;
 }
 
-/* Tells whether the probe before a stop has shown that the stop is not needed. */
+/* Returns whether the probe before a stop has shown that the stop is not needed. */
 bool mu_link_is_absent(const struct mu_exec_result *probe);
 
 /* Returns less than, equal to or more than 0 if 'a' is older, the same or newer. */

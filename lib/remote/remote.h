@@ -156,7 +156,7 @@ struct mu_instant mu_remote_deadline(const struct mu_remote *remote);
  * so that no work arrives. */
 const char *mu_remote_check_test(const struct mu_remote *remote);
 
-/* Tells whether an executor commands the node now. */
+/* Returns whether an executor commands the node now. */
 bool mu_remote_is_connected(const struct mu_remote *remote);
 
 #endif /* MU_REMOTE_REMOTE_H */

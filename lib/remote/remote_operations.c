@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The operations of a remote node: each runs once, and its result waits for any executor.
  *
- * No executor can tell when a result may be dropped, because the others might never receive what
- * it has applied. So a record stays until the same operation is run again. */
+ * No executor can determine when a result may be dropped, because the others might never receive
+ * what it has applied. So a record stays until the same operation is run again. */
 
 #include "base/panic.h"
 #include "model/names.h"

@@ -22,7 +22,7 @@ struct mu_remote_caller {
 
 /* The link that commands the node, or the last one that did. */
 struct mu_remote_holder {
-    uint32_t version; /* Of the link. */
+    uint32_t version; /* The version of the link. */
     uint64_t id; /* 0: it is closed. */
     struct mu_link_number link;
     char node[MU_NAME_SIZE_MAX]; /* Empty before the first TAKE. */
@@ -51,7 +51,7 @@ struct mu_remote_run {
 };
 
 struct mu_remote_operations {
-    struct mu_arena arena; /* Of the records. */
+    struct mu_arena arena; /* The arena of the records. */
     size_t live_size;      /* Of the arena after the last compaction. */
     MU_VEC(struct mu_remote_record) records;
     MU_VEC(struct mu_remote_run) runs;
@@ -128,7 +128,7 @@ void mu_remote_operations_kill(struct mu_remote *remote, uint64_t number);
 void mu_remote_operations_result(struct mu_remote *remote, const struct mu_exec_result *result);
 /* Frees what was replaced. No effect may point to a record. */
 void mu_remote_operations_compact(struct mu_remote *remote);
-/* Tells whether an operation with a sequence is running. */
+/* Returns whether an operation with a sequence is running. */
 bool mu_remote_operations_are_busy(const struct mu_remote *remote);
 
 /* remote_lease.c: resets the node if it holds work when its lease ends. */

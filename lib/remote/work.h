@@ -2,13 +2,13 @@
 #ifndef MU_REMOTE_WORK_H
 #define MU_REMOTE_WORK_H
 
-/* Work: the messages about jobs, load and node queries between an executor (E) and a remote
- * daemon (R). Each is the payload of one JOB frame. See muster-protocol(7), REMOTE NODES.
+/* Work: the messages about jobs, load and node queries between an executor (E) and a remote daemon
+ * (R). Each is the payload of one JOB frame. See muster-protocol(7), REMOTE NODES.
  *
- * Every message about a run may be repeated, so a new executor needs nothing from the former
- * one. A later release may append fields.
+ * Every message about a run may be repeated, so a new executor needs nothing from the former one. A
+ * later release may append fields.
  *
- * Invariant: decoding is total, and no message names a node for the remote daemon to speak of. */
+ * Invariant: decoding is total, and no message names a node for the remote daemon to report on. */
 
 #include "base/attr.h"
 #include "job/spec.h"
@@ -64,7 +64,7 @@ struct mu_span mu_work_encode(const struct mu_work *work, struct mu_arena *arena
 MU_NODISCARD bool mu_work_decode(struct mu_span bytes, struct mu_arena *arena,
                                  struct mu_work *ret_work);
 
-/* Tells whether 'bytes' has one of the types that a remote daemon sends.
+/* Returns whether 'bytes' has one of the types that a remote daemon sends.
  * An executor decodes no others, because those can take far more memory than their size. */
 bool mu_work_is_from_remote(struct mu_span bytes);
 

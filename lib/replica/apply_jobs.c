@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Jobs: their steps are stored like configurations, in the same sequence.
+/* Jobs: commits job entries in the same sequence as configurations.
  *
- * What comes waits here for its turn; whatever waits when nothing else is being
- * stored becomes one batch. A batch is applied when a majority has it on disk: then
- * clients are answered, and runs begin. The table is a function of the batches alone:
- * what depends on nodes is judged when an entry comes, and not again. */
+ * Entries are queued, and become one batch when no other commit is in progress. A batch is applied
+ * when a majority has stored it; then clients get their responses and runs start. The table depends
+ * only on the batches: conditions on nodes are checked once, when an entry arrives. */
 
 #include <errno.h>
 #include <string.h>
@@ -21,7 +20,7 @@
 #include "replica/safety.h"
 #include "replica/ticket.h"
 
-/* What may wait, and what is stored at once. */
+/* Limits of the queue and of one batch. */
 enum {
     WAITING_COUNT_MAX = 4096,
     WAITING_SIZE_MAX = 4 << 20,
@@ -75,7 +74,7 @@ is_barrier(const struct mu_job_entry *entry)
     return entry->type == MU_JOB_ENTRY_EXPIRE && entry->id == 0;
 }
 
-/* Whether an entry is worth storing. A client hears why not. */
+/* Checks whether an entry should be stored. A client receives the reason for a refusal. */
 static int
 entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t size_waiting,
             struct mu_errbuf *err)
@@ -179,8 +178,8 @@ end_time_ms(const struct mu_state *state, const struct mu_job_entry *entry)
                : state->wall_ms;
 }
 
-/* A member speaks for itself, and for a remote node that has told it the end of a run. Such an
- * end stays true if the node is lost or taken over meanwhile. */
+/* A member reports for itself, and for a remote node that has sent it the end of a run. Such an end
+ * stays true if the node is lost or taken over meanwhile. */
 static uint32_t
 reporter_find(const struct mu_apply *apply, const struct mu_job_entry *entry)
 {
@@ -278,7 +277,7 @@ mu_apply_jobs_propose(struct mu_apply *apply)
     state->proposal.is_present = true;
     state->proposal.is_jobs = true;
     state->proposal.index = mu_state_sequence(state) + 1;
-    /* Whoever's message this follows from: no other proposal has both. */
+    /* Unique among proposals, whichever node's message caused this one. */
     state->proposal.origin_incarnation = state->epoch;
     state->proposal.request = state->position;
     state->proposal.job_batch = (struct mu_span){
@@ -317,7 +316,7 @@ entry_answer(struct mu_apply *apply, const struct mu_job_entry *entry,
     outcome->job = answer->id;
 }
 
-/* Who wants to leave and has waited for its last run can go. */
+/* Releases the leaving nodes whose last run has finished. */
 static void
 leaving_release(struct mu_apply *apply)
 {
@@ -335,7 +334,7 @@ leaving_release(struct mu_apply *apply)
     }
 }
 
-/* Tells whether node 'index' has run its command, and has now failed or left standby before the
+/* Returns whether node 'index' has run its command, and has now failed or left standby before the
  * phase PROBING. While the command runs, its agents might be half-installed. */
 static bool
 misses_probes(const struct mu_update *old, const struct mu_jobs *jobs, uint32_t index)

@@ -12,7 +12,7 @@
 
 static const int64_t RETRY_SOON_MS = 1000;
 static const int64_t RETRY_MISBEHAVED_MS = 5000;
-/* An executor gives an attempt up after 3 to 6 s. One that has not even said so hangs. */
+/* An executor gives an attempt up after 3 to 6 s. One that has not even reported that hangs. */
 static const int64_t ATTEMPT_MS_MAX = 8000;
 /* A link that ends sooner during a split was probably taken back by the other half. */
 static const int64_t CONTESTED_MS = 30000;
@@ -182,7 +182,7 @@ loss_pause_ms(const struct mu_state *state, const struct mu_state_node *node,
     return held_ms < RETRY_SOON_MS ? RETRY_SOON_MS : 0;
 }
 
-/* Tells whether 'node' is in the pause of a contested link. */
+/* Returns whether 'node' is in the pause of a contested link. */
 static bool
 is_backing_off(const struct mu_state *state, const struct mu_state_node *node)
 {
@@ -286,7 +286,7 @@ migration_undo(struct mu_state *state, const struct mu_state_node *node)
     }
 }
 
-/* Tells whether enough attempts have failed, and for long enough. */
+/* Returns whether enough attempts have failed, and for long enough. */
 static bool
 are_attempts_exhausted(const struct mu_state *state, const struct mu_state_node *node)
 {
@@ -308,7 +308,7 @@ are_attempts_exhausted(const struct mu_state *state, const struct mu_state_node 
             (remote->attempts > 1 && lost_ms >= MU_STATE_GRACE_MS));
 }
 
-/* Ends an attempt without a link. 'cause' NONE says nothing about the node. */
+/* Ends an attempt without a link. 'cause' NONE proves nothing about the node. */
 static void
 attempt_end(struct mu_apply *apply, struct mu_state_node *node,
             const struct mu_pending_op *pending, const struct mu_link_loss *loss)
@@ -366,7 +366,7 @@ admission_check(struct mu_apply *apply, struct mu_state_node *node, bool is_new_
                                                  : NULL;
 }
 
-/* Tells whether the daemon has done nothing that the state lacks. */
+/* Returns whether the daemon has done nothing that the state lacks. */
 static bool
 is_continuation(const struct mu_state_node *node, const struct mu_body_link *up)
 {
@@ -705,7 +705,8 @@ is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
            (!mu_runner_may_plan(state, node->name, MU_TASK_START) || is_deadlocked(state, node));
 }
 
-/* Tells whether 'node' has become overdue in the last 'step_ms', and needs a new plan for that. */
+/* Returns whether 'node' has become overdue in the last 'step_ms', and needs a new plan for
+ * that. */
 static bool
 has_become_overdue(const struct mu_state *state, const struct mu_state_node *node, int64_t step_ms)
 {

@@ -45,7 +45,7 @@ void mu_apply_link_dismiss(struct mu_apply *apply, const struct mu_state_node *v
                            const struct mu_link_loss *loss);
 
 /* Fencing was paused. If that is over, the nodes that are still unreachable have not been tried
- * since: each must fail anew before it is fenced. */
+ * since: each must fail again before it is fenced. */
 void mu_apply_link_resume(struct mu_apply *apply);
 
 /* Cluster time has moved by 'elapsed_ms'. */
@@ -62,7 +62,7 @@ void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *for
 void mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view,
                           uint64_t epoch_before, bool was_quorate);
 
-/* An executor might have told 'node', unknown to the state, not to reset itself: if it had a
+/* An executor might have instructed 'node', unknown to the state, not to reset itself: if it had a
  * reason to, the lease of the node is no proof any more. */
 void mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *node);
 

@@ -69,7 +69,7 @@ mu_apply_remote_stopped(struct mu_apply *apply, const char *resource)
 }
 
 /* The plan would start the container next, and its guest would then stay unknown until it has
- * booted. The next plan tells whether probes are left. */
+ * booted. The next plan shows whether probes are left. */
 void
 mu_apply_remote_probed(struct mu_apply *apply, const char *resource)
 {
@@ -88,7 +88,7 @@ mu_apply_remote_probed(struct mu_apply *apply, const char *resource)
     }
 }
 
-/* The plan is dropped only at the end, because it tells about the probes of all containers. */
+/* The plan is dropped only at the end, because it has the probes of all containers. */
 static void
 guests_settle(struct mu_apply *apply)
 {
@@ -431,12 +431,12 @@ mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t in
         node_set_unknown(state, node);
         mu_apply_node_state(apply, node, MU_NODE_STATE_UNCLEAN,
                             "only a conflicting configuration has its connection");
-        state->kept_serial++; /* The members store the list anew. */
+        state->kept_serial++; /* The members store the list again. */
     }
 }
 
-/* A node whose connection was removed before it was empty might still run anything. If the log
- * of revisions no longer tells its kind, it needs the proof that a remote node needs. */
+/* A node whose connection was removed before it was empty might still run anything. If the log of
+ * revisions no longer records its kind, it needs the proof that a remote node needs. */
 static void
 removed_restore(struct mu_apply *apply)
 {
@@ -494,7 +494,7 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
     struct mu_state *state = apply->state;
     /* Others have had quorum without this state, and their own is gone. */
     bool has_missed = !view->is_cold && view->epoch > mu_state_epoch_after(epoch_before);
-    /* Others can have had quorum too if none of them is here to tell. */
+    /* Others can have had quorum too if none of them is a member now. */
     bool may_have_missed = !view->is_cold && state->is_quorate &&
                            (!was_quorate || view->was_away) &&
                            state->members_count < mu_state_majority(state);

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The promoted role is moved by hand.
+/* Transfers the promotion score when a user moves the promoted role.
  *
- * Some agents (MariaDB's) give a promotion score to one instance alone, choose that
- * one anew by its data when nobody has a score, and take it away from who is
- * demoted. A role that is moved must bring the score along: else the replicas choose
- * while all is well, and when the new primary is lost later, one is promoted that
- * was chosen by data of long ago. */
+ * Some agents (MariaDB's) give a score to only one instance, choose it by its data when no instance
+ * has a score, and remove the score on demotion. Without the transfer, the replicas would choose a
+ * successor while the cluster is healthy, and a later failover would promote an instance that was
+ * chosen from outdated data. */
 
 #include "base/text.h"
 #include "model/override.h"

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Attributes that wait a moment before they count.
+/* Dampened attributes: delays changes so that they take effect together.
  *
- * Agents on several nodes notice the same trouble one after the other. What the
- * first one says must not move its services to a node that has not looked yet:
- * each change lets all values of the attribute wait anew, and then they count
- * together. */
+ * Agents on several nodes detect the same fault one after another. The first report must not move
+ * services to a node that has not checked yet, so each change restarts the delay for all values of
+ * the attribute. */
 
 #include <string.h>
 
@@ -36,7 +35,7 @@ mu_dampen_put(struct mu_state *state, const struct mu_state_node *node,
         current = found->has_value ? found->value : NULL;
     }
     if (is_same_value(body->value, body->has_value, current)) {
-        return; /* Nothing new: nobody has to wait longer. */
+        return; /* An unchanged value does not restart the delay. */
     }
     if (!found) {
         grown = mu_arena_new(state->arena, struct mu_state_damped,

@@ -2,24 +2,23 @@
 #ifndef MU_REPLICA_DIFFERENCE_H
 #define MU_REPLICA_DIFFERENCE_H
 
-/* Difference: how much of a proposed configuration has to travel?
+/* Difference: sends a proposed configuration as a delta.
  *
- * Every member has the configuration in force: what leads from it to the proposed one
- * is enough. It does not know what a configuration means.
+ * Every member has the current configuration, so the delta is sufficient. The content is not
+ * interpreted.
  *
- * Invariant: a proposal is read as it was written, or refused; which of both follows
- * from the state and the message alone. */
+ * Invariant: a proposal is either reconstructed exactly or refused, depending only on the state and
+ * the message. */
 
 #include "replica/body.h"
 
-/* Returns on 'scratch' the message that says what the whole 'body' (a CONFIG) says to
- * the members of 'state'; whole where nothing is gained, and without what they cannot read. */
+/* Encodes 'body' (a CONFIG) on 'scratch' as a delta for the members of 'state', or in full if a
+ * delta saves nothing. Fields that they cannot read are omitted. */
 struct mu_span mu_difference_encode(const struct mu_state *state, struct mu_span body,
                                     struct mu_arena *scratch);
 
-/* Makes the whole configuration out of 'body', on 'scratch'. -EAGAIN with a sentence
- * when it is about another one than that in force: its sender, who has the whole, has
- * to begin anew. */
+/* Reconstructs the full configuration from 'body', on 'scratch'. Returns -EAGAIN with a message if
+ * its base is not the current configuration; the sender must then retry. */
 MU_NODISCARD int mu_difference_read(const struct mu_state *state,
                                     const struct mu_body_config *body,
                                     struct mu_arena *scratch, struct mu_span *ret_xml,

@@ -84,8 +84,8 @@ reports_unpromoted(const struct mu_state_history *row)
             row->rc == MU_RC_NOT_RUNNING);
 }
 
-/* Returns the newest run of a monitor since 'last' that has told the role, or null. The
- * other rows of a resource follow its last. */
+/* Returns the newest run of a monitor since 'last' that has reported the role, or null. The other
+ * rows of a resource follow its last. */
 static const struct mu_state_history *
 later_monitor_find(const struct mu_state *state, const struct mu_state_history *last)
 {
@@ -110,7 +110,7 @@ mu_evidence_may_be_promoted(const struct mu_state *state,
     const struct mu_state_history *monitor;
 
     if (is_op(row, "promote") || (is_op(row, "monitor") && reports_promoted(row))) {
-        return true; /* Whatever a monitor says: each plan demotes it first. */
+        return true; /* Regardless of any monitor, each plan demotes it first. */
     }
     monitor = later_monitor_find(state, row);
     if (monitor) {

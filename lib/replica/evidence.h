@@ -2,49 +2,49 @@
 #ifndef MU_REPLICA_EVIDENCE_H
 #define MU_REPLICA_EVIDENCE_H
 
-/* Evidence: what does the newest operation of a resource on a node prove?
+/* Evidence: derives the state of a resource on a node from its newest operation.
  *
- * Rows here are those of MU_SLOT_LAST. Whether their node is there, and what is in
- * flight, is the kernel's to ask.
+ * The rows are those of MU_SLOT_LAST. The safety check accounts for the state of the node and for
+ * pending operations.
  *
- * Invariant: an operation that failed, or whose end nobody saw, ends no doubt, unless its
- * result says that nothing runs there, or it is a stop with on-fail=ignore of what was not
- * promoted. */
+ * Invariant: an operation that failed or has no result never proves that a resource is stopped,
+ * unless it reports that nothing runs there, or it is a stop with on-fail=ignore of an instance
+ * that was not promoted. */
 
 #include "replica/state.h"
 
 enum mu_hold {
     MU_HOLD_NO,      /* Known not to run there. */
     MU_HOLD_YES,     /* Runs there, or may. */
-    MU_HOLD_UNKNOWN, /* Nobody has looked yet. */
+    MU_HOLD_UNKNOWN, /* Not probed yet. */
 };
 
-/* Tells whether the resource runs. */
+/* Returns whether the resource runs. */
 enum mu_hold mu_evidence_get_activity(const struct mu_state *state,
                               const struct mu_state_history *row);
 
-/* Tells whether it is promoted, or may be. */
+/* Returns whether it is promoted, or may be. */
 bool mu_evidence_may_be_promoted(const struct mu_state *state,
                                  const struct mu_state_history *row);
 
-/* Tells whether a row of any slot records a failure. One that has expired stays on record
+/* Returns whether a row of any slot records a failure. One that has expired stays on record
  * as the newest operation, and may still block its resource. */
 bool mu_evidence_is_failure(const struct mu_state_history *row);
 
-/* Tells whether on-fail=ignore applies to a failure in a row of any slot. */
+/* Returns whether on-fail=ignore applies to a failure in a row of any slot. */
 bool mu_evidence_is_ignored(const struct mu_state *state, const struct mu_state_history *row);
 
-/* Marks a row as a presumption that no agent has confirmed; tells whether it is one. */
+/* Marks a row as a presumption that no agent has confirmed; returns whether it is one. */
 void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row);
 bool mu_evidence_is_presumed(const struct mu_state *state,
                              const struct mu_state_history *row);
 
-/* Tells whether nothing shows that the resource ever ran: it is only presumed to, or its
+/* Returns whether nothing shows that the resource ever ran: it is only presumed to, or its
  * probe or start found no agent. A stop that finds no agent either has succeeded. */
 bool mu_evidence_is_unproven(const struct mu_state *state,
                              const struct mu_state_history *row);
 
-/* Tells whether the resource is configured with another agent than the row names. */
+/* Returns whether the resource is configured with another agent than the row names. */
 bool mu_evidence_has_former_agent(const struct mu_state *state,
                                   const struct mu_state_history *row);
 
@@ -52,9 +52,9 @@ bool mu_evidence_has_former_agent(const struct mu_state *state,
 const struct mu_state_history *
 mu_evidence_find_last(const struct mu_state *state, uint32_t node_id, const char *resource);
 
-/* As mu_state_put_history(), for a row of any slot: it keeps what was known of the role
- * before, for operations that say nothing of that. A stop without a result proves no
- * more than the row before it. */
+/* As mu_state_put_history(), for a row of any slot: it keeps what was known of the role before, for
+ * operations that do not report it. A stop without a result proves no more than the row before
+ * it. */
 struct mu_state_history *mu_evidence_put(struct mu_state *state,
                                          const struct mu_state_history *key);
 

@@ -47,10 +47,10 @@ int64_t mu_fence_lease_expiry_ms(const struct mu_state *state, uint32_t target_i
 bool mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
                                   struct mu_failure_reason *ret_obstacle);
 
-/* Tells whether 'target_id' has reported that it is armed. */
+/* Returns whether 'target_id' has reported that it is armed. */
 bool mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id);
 
-/* Tells whether 'body' answers the standing request of 'fence', and comes from its executor. */
+/* Returns whether 'body' answers the standing request of 'fence', and comes from its executor. */
 bool mu_fence_lease_is_answer(const struct mu_state *state, const struct mu_state_fence *fence,
                               const struct mu_body_result *body, uint32_t sender_id,
                               struct mu_arena *arena);

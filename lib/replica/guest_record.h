@@ -10,7 +10,7 @@
 
 #include "replica/apply.h"
 
-/* Tells whether 'guest' is not down, or a request to fence it has not been answered. */
+/* Returns whether 'guest' is not down, or a request to fence it has not been answered. */
 bool mu_guest_record_is_open(const struct mu_state_node *guest);
 
 /* Returns the container of 'guest' if the cluster may not stop it, because it is unmanaged or its
@@ -22,14 +22,14 @@ const char *mu_guest_record_find_unmanaged(const struct mu_state *state,
  * and records the fencing as done. */
 void mu_guest_record_fencing(struct mu_apply *apply, struct mu_state_node *guest, const char *how);
 
-/* Tells whether 'resource' is the container of a replica, and has failed on the node since its last
- * start. The plan that stops it might be older than that failure. */
+/* Returns whether 'resource' is the container of a replica, and has failed on the node since its
+ * last start. The plan that stops it might be older than that failure. */
 bool mu_guest_record_has_failed(const struct mu_state *state, uint32_t node_id,
                                 const char *resource);
 
-/* Tells whether 'resource', which is about to be stopped on the node, is the container of a replica
- * that is unreachable, and has not failed itself. Then '*ret_failure' is a failure of its monitor,
- * which borrows from the state. */
+/* Returns whether 'resource', which is about to be stopped on the node, is the container of a
+ * replica that is unreachable, and has not failed itself. Then '*ret_failure' is a failure of its
+ * monitor, which borrows from the state. */
 bool mu_guest_record_find_crash(const struct mu_state *state, uint32_t node_id,
                                 const char *resource, struct mu_state_history *ret_failure);
 

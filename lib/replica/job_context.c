@@ -137,7 +137,7 @@ remote_obstacle(const struct builder *builder, const struct mu_state_node *node)
     return node->remote.lease_ms > 0 && node->remote.watchdog_ms == 0 ? "node is not armed" : NULL;
 }
 
-/* Why nothing is begun on a node. */
+/* Returns why no task can start on a node. */
 static const char *
 node_obstacle(const struct builder *builder, const struct mu_state_node *node)
 {

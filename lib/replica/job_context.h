@@ -2,10 +2,9 @@
 #ifndef MU_REPLICA_JOB_CONTEXT_H
 #define MU_REPLICA_JOB_CONTEXT_H
 
-/* Jobs in the core: what does the cluster look like to them?
+/* Job context: derives the job scheduler's input from the cluster state.
  *
- * Services come first: a node has room for jobs where none that runs there, or that
- * the plan is about to start there, needs it. */
+ * Resources have priority: jobs get only the capacity that no running or planned resource needs. */
 
 #include "job/pick.h"
 #include "replica/state.h"
@@ -27,18 +26,18 @@ int32_t mu_job_context_memory_limit_mib(const struct mu_state *state, const stru
 /* Returns why the job table cannot change, with the remedy; null if it can. */
 const char *mu_job_context_why_unstored(const struct mu_state *state, struct mu_arena *arena);
 
-/* Tells whether a node runs jobs and is measured. A bundle's node is only part of its host. */
+/* Returns whether a node runs jobs and is measured. A bundle's node is only part of its host. */
 bool mu_job_context_is_host(const struct mu_state *state, uint32_t node_id);
 
-/* Tells whether the node or the whole cluster is in maintenance. */
+/* Returns whether the node or the whole cluster is in maintenance. */
 bool mu_job_context_is_in_maintenance(const struct mu_state *state, const struct mu_state_node *node);
 
-/* Tells whether an entry of 'type' about a node waits to be stored. */
+/* Returns whether an entry of 'type' about a node waits to be stored. */
 bool mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
                             uint32_t node_id);
 
-/* Tells whether nothing can run any more of what was begun on the node with 'node_id'
- * in its life 'life': it was fenced, has booted anew, or has left in order. */
+/* Returns whether all runs that started on node 'node_id' in the boot 'life' have ended: the node
+ * was fenced, has rebooted, or has left cleanly. */
 bool mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_id, uint64_t life);
 
 /* Writes at most 'max' entries, and no more than there are runs: LOST for the lives that are over,
@@ -46,7 +45,7 @@ bool mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_i
 uint32_t mu_job_context_review(const struct mu_state *state, struct mu_arena *arena,
                              struct mu_job_entry *entries, uint32_t max);
 
-/* Tells whether the schedule is configured that submits jobs by this name: its own, or for
+/* Returns whether the schedule is configured that submits jobs by this name: its own, or for
  * a clone RESOURCE@NODE. There must be a configuration. */
 bool mu_job_context_has_schedule(const struct mu_state *state, const char *name);
 

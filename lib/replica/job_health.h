@@ -2,7 +2,7 @@
 #ifndef MU_REPLICA_JOB_HEALTH_H
 #define MU_REPLICA_JOB_HEALTH_H
 
-/* Job trouble: finds failed jobs and overdue schedules, for status, events and alerts.
+/* Job health: finds failed jobs and overdue schedules, for status, events and alerts.
  *
  * It reads only the replicated state and needs no plan, so all nodes agree. A schedule that a
  * user has stopped is never overdue. Without quorum the job table can be outdated, and no
@@ -31,14 +31,14 @@ struct mu_schedule_healths {
 struct mu_schedule_healths mu_job_health_list_schedules(const struct mu_state *state,
                                                          int64_t wall_ms, struct mu_arena *arena);
 
-/* Tells whether the schedule of 'series' now submits under another name, because it has become
+/* Returns whether the schedule of 'series' now submits under another name, because it has become
  * a clone or has ceased to be one. */
 bool mu_job_health_is_superseded(const struct mu_state *state, const char *series);
 
-/* Tells whether 'job' has finished without success, other than by a user's cancellation. */
+/* Returns whether 'job' has finished without success, other than by a user's cancellation. */
 bool mu_job_health_has_failed(const struct mu_job *job);
 
-/* Tells whether status still reports the trouble of 'job': until a day after it has finished. */
+/* Returns whether status still reports the trouble of 'job': until a day after it has finished. */
 bool mu_job_health_is_recent(const struct mu_job *job, int64_t wall_ms);
 
 struct mu_job_failure {
@@ -51,7 +51,8 @@ struct mu_job_failure {
 struct mu_job_failure mu_job_health_describe(const struct mu_state *state,
                                               const struct mu_job *job, struct mu_arena *arena);
 
-/* Tells whether 'run' is the cancelled command or reboot of any update, also of an earlier one. */
+/* Returns whether 'run' is the cancelled command or reboot of any update, also of an earlier
+ * one. */
 bool mu_job_health_is_abandoned(const struct mu_jobs *jobs, const struct mu_job_run *run);
 
 #endif /* MU_REPLICA_JOB_HEALTH_H */

@@ -18,7 +18,7 @@ mu_remotes_next_voter(const struct mu_state *state, const struct mu_state_node *
 {
     uint32_t at = previous ? (uint32_t)(previous - state->nodes) + 1 : 0;
 
-    /* If the last voter stands where the count says, only remote nodes follow. */
+    /* If the last voter is at the position that the count implies, only remote nodes follow. */
     if (at > 0 && at == mu_state_count_voters(state) && previous->id < REMOTE_ID_MIN) {
         return NULL;
     }

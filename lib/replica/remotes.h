@@ -39,11 +39,11 @@ const struct mu_state_node *mu_remotes_next_voter(const struct mu_state *state,
 /* Visits every node. */
 struct mu_remotes_census mu_remotes_count_unreachable(const struct mu_state *state);
 
-/* Tells whether one of two voters is alone: it might have won the fence race although its own
+/* Returns whether one of two voters is alone: it might have won the fence race although its own
  * network has failed. */
 bool mu_remotes_may_be_cut_off(const struct mu_state *state);
 
-/* Tells whether 'node' counts towards the fencing pause. */
+/* Returns whether 'node' counts towards the fencing pause. */
 bool mu_remotes_is_unreachable(const struct mu_state_node *node);
 
 /* Returns the entry of the remote 'node' in the configuration; null if it has no connection. */
@@ -54,7 +54,7 @@ const struct mu_config_node *mu_remotes_find_config(const struct mu_state *state
 const char *mu_remotes_find_container(const struct mu_state *state,
                                       const struct mu_state_node *node);
 
-/* Tells whether the connection of 'node' was removed, and is needed to empty the node. If its
+/* Returns whether the connection of 'node' was removed, and is needed to empty the node. If its
  * container was removed too, the stop of that container empties it. */
 bool mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node *node);
 
@@ -62,30 +62,31 @@ bool mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_
 const struct mu_state_node *mu_remotes_find_by_connection(const struct mu_state *state,
                                                           const char *resource);
 
-/* Tells whether 'resource' is the connection of a remote node that has been given up for now.
- * Attempts to start it go on for ever, so they are no news, and the cluster is idle beside them. */
+/* Returns whether 'resource' is the connection of a remote node that has been given up for now.
+ * Attempts to start it go on for ever, so they are not reported, and the cluster is idle beside
+ * them. */
 bool mu_remotes_is_retried(const struct mu_state *state, const char *resource);
 
-/* Tells whether 'node' is connected by 'link'. */
+/* Returns whether 'node' is connected by 'link'. */
 bool mu_remotes_has_link(const struct mu_state_node *node, struct mu_state_link link);
 
-/* Tells whether 'agent' is that of connections, which the members run without an agent. */
+/* Returns whether 'agent' is that of connections, which the members run without an agent. */
 bool mu_remotes_is_connection(const struct mu_state *state, const struct mu_agent_spec *agent);
 
-/* Tells whether the remote 'node' is known to run no resource and no job. */
+/* Returns whether the remote 'node' is known to run no resource and no job. */
 bool mu_remotes_is_empty(const struct mu_state *state, const struct mu_state_node *node);
 
-/* Tells whether the remote 'node' was down, but another partition might have used it since. One
+/* Returns whether the remote 'node' was down, but another partition might have used it since. One
  * attempt to connect decides: if that fails, the node is down again without fencing. */
 bool mu_remotes_was_down(const struct mu_state_node *node);
 
-/* Tells whether the remote 'node' might run a resource that no plan would stop. */
+/* Returns whether the remote 'node' might run a resource that no plan would stop. */
 bool mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_state_node *node);
 
-/* Tells whether this partition has quorum, and no other one can have it. */
+/* Returns whether this partition has quorum, and no other one can have it. */
 bool mu_remotes_has_sole_quorum(const struct mu_state *state);
 
-/* Tells whether 'node' was armed, has no link, and the end of its lease is not known yet. */
+/* Returns whether 'node' was armed, has no link, and the end of its lease is not known yet. */
 bool mu_remotes_is_lease_open(const struct mu_state_node *node);
 
 /* Returns the reconnect_interval of the connection of 'node', or 0. */
@@ -95,7 +96,7 @@ int64_t mu_remotes_reconnect_ms(const struct mu_state *state, const struct mu_st
  * node is not given up sooner. */
 int64_t mu_remotes_timeout_ms(const struct mu_state *state, const struct mu_state_node *node);
 
-/* Tells whether the remote nodes of 'config' can get rows; if not, 'err' says why. */
+/* Returns whether the remote nodes of 'config' can get rows; if not, 'err' says why. */
 bool mu_remotes_check_config(const struct mu_state *state, const struct mu_config *config,
                              struct mu_arena *scratch, struct mu_errbuf *err);
 

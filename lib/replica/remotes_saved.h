@@ -2,7 +2,7 @@
 #ifndef MU_REPLICA_REMOTES_SAVED_H
 #define MU_REPLICA_REMOTES_SAVED_H
 
-/* Remotes kept: what a cold start needs to know about remote nodes.
+/* Remotes saved: what a cold start needs to know about remote nodes.
  *
  * It is stored beside the promise. A node that is not listed as down must be reached or fenced,
  * so a list that is older than the state errs on the safe side, except for a node that has

@@ -15,10 +15,10 @@
 
 static const size_t SCRATCH_SIZE_MAX = (size_t)1 << 32;
 
-/* So many configurations may be decided before the list is on disk. */
+/* Maximum configurations that are committed before the list is stored. */
 enum { LATE_COUNT_MAX = 4 };
 
-/* What a row needs on disk beside its texts. */
+/* The stored size of a row without its strings. */
 enum { ROW_SIZE = 5 * sizeof(uint64_t) };
 
 /* Two thirds of the room beside a promise; see node/storage.c. */
@@ -52,8 +52,8 @@ mu_removed_list(struct mu_arena *arena, const struct mu_config *config, bool has
     return list;
 }
 
-/* Of a node that nobody has seen since this state began nothing is known: its
- * daemon, as all others, may only have been started again. */
+/* The state of a node that has not been seen since the cold start is unknown: its daemon, like all
+ * others, might only have restarted. */
 static bool
 may_run(const struct mu_state_node *node)
 {
@@ -72,8 +72,8 @@ key_of(const struct mu_state_removed *removed, const struct mu_state_node *node)
                                      .op.name = "monitor"};
 }
 
-/* What is recorded of a member counts. Who is cut off may have gone on alone since,
- * with the configuration that it knew. */
+/* A member's history is reliable. A partitioned node might have continued with its old
+ * configuration. */
 static bool
 is_known(const struct mu_state *state, const struct mu_state_node *node,
          const struct mu_state_history *row)
@@ -170,8 +170,8 @@ origin_plan(struct origin *origin, const struct mu_state *state)
     origin->probes = mu_sched_plan(&origin->arena, snapshot, 0);
 }
 
-/* Tells whether the configuration forbade a probe of 'resource' on 'node'. Without any
- * probes only the record of an active member tells where it does not run. */
+/* Returns whether the configuration forbade a probe of 'resource' on 'node'. Without any probes
+ * only the record of an active member shows where it does not run. */
 static bool
 is_undiscovered(struct origin *origin, const struct mu_state *state,
                 const struct mu_state_node *node, const char *resource)
@@ -251,7 +251,7 @@ mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *no
     mu_arena_done(&origin.arena);
 }
 
-/* It counts as running wherever nobody knows better, so that it is stopped. */
+/* The resource counts as active wherever its state is unknown, so that it is stopped. */
 static void
 presume_active_where_unknown(struct origin *origin, struct mu_state *state,
        const struct mu_state_removed *removed)

@@ -2,19 +2,17 @@
 #ifndef MU_REPLICA_REMOVED_H
 #define MU_REPLICA_REMOVED_H
 
-/* Removed: what may still run although the configuration does not name it?
+/* Removed: tracks the resources that might still run after their removal from the configuration.
  *
- * A primitive that is removed is stopped. Where nobody has looked for it
- * before, nobody would look again: it counts as running there, unless
- * resource-discovery forbade a probe or the agent is missing, and that node
- * probes it before it runs the stop (execution.c). When all daemons
- * die before it is stopped, only their disks know of it: the list of what is
- * not stopped yet is written beside the promise (storage.c), and the log of
- * revisions knows what went with the newest configurations, should that have
- * come too late. A connection stays in the list until its node is down, so that a cold
- * start still knows the node (apply_remote.c).
+ * A primitive that is removed is stopped. Where it has not been probed, it never would be: it
+ * counts as running there, unless resource-discovery forbade a probe or the agent is missing, and
+ * that node probes it before it runs the stop (execution.c). When all daemons die before it is
+ * stopped, only their disks know of it: the list of what is not stopped yet is written beside the
+ * promise (storage.c), and the log of revisions knows what went with the newest configurations,
+ * should that have come too late. A connection stays in the list until its node is down, so that a
+ * cold start still knows the node (apply_remote.c).
  *
- * It decides nothing about stopping: that is the scheduler's business. */
+ * The scheduler plans the stops. */
 
 #include "replica/state.h"
 
@@ -28,8 +26,7 @@ struct mu_removed {
 struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config *config,
                                   bool has_implied);
 
-/* Of 'former', the primitives of the configuration before, takes up what that
- * of 'state' does not name. */
+/* Records the primitives of 'former' that the configuration of 'state' no longer has. */
 void mu_removed_record(struct mu_state *state,
                          const struct mu_removed *former);
 
@@ -50,24 +47,23 @@ struct mu_removed mu_removed_list_unstopped(struct mu_arena *arena,
                                   const struct mu_state *state,
                                   size_t size_max);
 
-/* Returns how many bytes on disk the list of 'state' needs before anything else gets room: a
- * remote node that a cold start has forgotten is never fenced. */
+/* Returns how many bytes on disk the list of 'state' needs before anything else gets space: a
+ * remote node that a cold start has lost is never fenced. */
 size_t mu_removed_reserve(const struct mu_state *state);
 
-/* Tells whether all that 'config' removes together with remote nodes that are not down fits into
- * that room; if not, 'err' says so. */
+/* Returns whether all that 'config' removes together with remote nodes that are not down fits into
+ * that space; if not, sets 'err'. */
 bool mu_removed_check_config(const struct mu_state *state, const struct mu_config *config,
                              struct mu_errbuf *err);
 
-/* A cluster begins again with 'state', which was read from a disk: completes
- * its list from the log of revisions. */
+/* At a cold start, completes the list in the stored 'state' from the revision log. */
 void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 
-/* Tells whether 'removed' was the connection of a remote, guest or bundle node. */
+/* Returns whether 'removed' was the connection of a remote, guest or bundle node. */
 bool mu_removed_is_connection(const struct mu_state *state,
                               const struct mu_state_removed *removed);
 
-/* Its first view is known: what is in the list is looked for everywhere. */
+/* Call it with the first view: the listed resources are probed on all nodes. */
 void mu_removed_expect(struct mu_state *state);
 
 /* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
@@ -80,8 +76,8 @@ const struct mu_config *mu_removed_read_config(struct mu_arena *arena,
                                                const struct mu_state *state,
                                                const char *resource);
 
-/* Forgets the failures of a removed resource on a node. Nobody would look for it again:
- * it counts as running, so that it is stopped. False when nothing is recorded of it. */
+/* Clears the failures of a removed resource on a node. It would not be probed again, so it counts
+ * as active and is stopped. Returns false if it has no history. */
 bool mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource);
 
 #endif /* MU_REPLICA_REMOVED_H */

@@ -9,7 +9,7 @@
 #include "base/log_kind.h"
 #include "base/trace.h"
 
-/* What a line of the story is about; timelines are made from these. */
+/* The subject of a trace line; timelines are built from these. */
 enum mu_topic {
     MU_TOPIC_VIEW,    /* Membership, quorum, coordinator, state exchange. */
     MU_TOPIC_CONFIG,  /* The configuration. */

@@ -2,14 +2,14 @@
 #ifndef MU_SCHED_BUNDLE_H
 #define MU_SCHED_BUNDLE_H
 
-/* Bundle: ties the parts of each replica together, and tells which host a guest stands for.
+/* Bundle: ties the parts of each replica together, and determines which host a guest stands for.
  *
- * To the scheduler a bundle is like a clone whose instances are its containers: only these are
- * its 'children'. Its addresses, its connections and the clone of its primitive (its 'contents')
- * are top-level resources that point to it, so every stage treats them like any other.
+ * To the scheduler a bundle is like a clone whose instances are its containers: only these are its
+ * 'children'. Its addresses, its connections and the clone of its primitive (its 'contents') are
+ * top-level resources that point to it, so every stage treats them like any other.
  *
- * Invariant: nothing but instance N of the contents is probed or placed on the node of replica
- * N, and that instance nowhere else. */
+ * Invariant: nothing but instance N of the contents is probed or placed on the node of replica N,
+ * and that instance nowhere else. */
 
 #include "sched/state.h"
 
@@ -20,7 +20,7 @@ void mu_bundle_read_traits(struct mu_sched *sched, uint32_t index);
 /* Makes the replicas of all bundles from resources that exist. */
 void mu_bundle_link(struct mu_sched *sched);
 
-/* Bans everything from the nodes of replicas that it is not part of, whatever constraints say.
+/* Bans everything from the nodes of replicas that it is not part of, regardless of constraints.
  * Warns of location constraints that have no effect on a bundle. */
 void mu_bundle_reserve_nodes(struct mu_sched *sched);
 
@@ -55,14 +55,15 @@ mu_bundle_role_holder(const struct mu_sched_resource *resource)
                                                                           : resource;
 }
 
-/* Tells whether 'resource' is the connection of a replica. */
+/* Returns whether 'resource' is the connection of a replica. */
 static inline bool
 mu_bundle_is_connection(const struct mu_sched_resource *resource)
 {
     return resource->replica && resource->replica->connection == resource;
 }
 
-/* Tells whether 'resource' is a connection that reaches its replica at the address of the host. */
+/* Returns whether 'resource' is a connection that reaches its replica at the address of the
+ * host. */
 static inline bool
 mu_bundle_needs_host(const struct mu_sched_resource *resource)
 {

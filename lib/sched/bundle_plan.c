@@ -103,7 +103,7 @@ mu_bundle_plan_assign(struct mu_sched *sched, struct mu_sched_resource *bundle)
     bundle->is_assigning = false;
 }
 
-/* Until its container runs, nobody knows where to look for the other end of a connection. */
+/* The address of a connection is unknown until its container runs. */
 static void
 connection_probes_order(struct mu_sched *sched, const struct mu_sched_replica *replica)
 {

@@ -9,7 +9,7 @@
 
 #include "sched/state.h"
 
-/* Places all parts of 'bundle', unless that has begun. */
+/* Places all parts of 'bundle', unless that has started. */
 void mu_bundle_plan_assign(struct mu_sched *sched, struct mu_sched_resource *bundle);
 
 /* Makes the actions of the containers and the bundle's points of order. */

@@ -63,12 +63,12 @@ enum mu_change
 mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
              uint32_t node, const struct mu_status_op *op)
 {
-    /* What left the configuration has no parameters any more. */
+    /* A removed resource has no parameters. */
     struct mu_params removed = {.interval_ms = op->key.interval_ms};
     const struct mu_params *params = &removed;
     const char *digest = NULL;
-    /* What makes a resource active is compared with a start of today, what failed to
-     * change its role with itself: it may have parameters of its own. */
+    /* An operation that made the resource active is compared with the current start. A failed role
+     * change is compared with itself, because it can have its own parameters. */
     bool is_itself = op->key.interval_ms > 0 || op->task == MU_OP_TASK_DEMOTE ||
                      (op->is_failure && op->task == MU_OP_TASK_PROMOTE);
     const char *name = is_itself ? op->key.name : "start";
@@ -147,9 +147,8 @@ restart_force(const struct past *past)
                            "the parameters of its fence device changed");
 }
 
-/* Returns true when the operation would be different today. What runs nobody
- * knows with what is started anew as well, but its failures are not forgiven
- * for that: they would be again and again. */
+/* Returns true if the operation's definition has changed. A resource with unknown parameters is
+ * also restarted, but its failures are not cleared, because that would repeat indefinitely. */
 static bool
 recorded_op_differs(const struct past *past)
 {
@@ -158,8 +157,7 @@ recorded_op_differs(const struct past *past)
     uint64_t key;
 
     if (op->key.interval_ms > 0 && !is_configured(past)) {
-        /* What tells of a failure would stay after a cancel, to be cancelled
-         * again. */
+        /* A failure entry would remain after a cancel, and be cancelled again. */
         if (!op->is_failure && past->sched->options->cancel_removed_actions) {
             cancel_schedule(past, "it was removed from the configuration");
         }
@@ -282,8 +280,8 @@ resource_check(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
-/* Another agent under the same name: what runs is not what is configured, and
- * what did run tells nothing. */
+/* The agent has changed under the same id: the active resource is not the configured one, and its
+ * history does not apply. */
 static void
 agent_change_schedule(struct mu_sched *sched, const struct mu_old_agent *old)
 {
@@ -314,7 +312,7 @@ failcount_clear(struct mu_sched *sched, struct mu_sched_resource *resource,
     mu_order_before(sched, action, resource, MU_VERB_STOP, MU_ORDER_ORDERED);
 }
 
-/* Histories of what left the configuration are forgotten. */
+/* Deletes the histories of removed resources. */
 static void
 removed_check(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
@@ -405,7 +403,7 @@ mu_change_note_agent(struct mu_sched *sched, struct mu_sched_resource *resource,
                      uint32_t node, const struct mu_status_resource *known)
 {
     if (resource->is_removed && resource->config != MU_STATE_NONE) {
-        /* Of an instance too many: any of its clone can forget it. */
+        /* For a surplus instance, any instance of its clone can delete the history. */
         resource = sched->by_config[resource->config];
     }
     if (!resource->is_removed &&

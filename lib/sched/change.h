@@ -2,30 +2,28 @@
 #ifndef MU_SCHED_CHANGE_H
 #define MU_SCHED_CHANGE_H
 
-/* Change: was this operation done with the parameters of today?
+/* Change: detects operations that ran with other parameters than the current ones.
  *
- * Compares the digests that the history recorded with those of the
- * configuration, and answers a difference with reload, restart or a new
- * monitor. */
+ * Compares the digests that the history recorded with those of the configuration, and answers a
+ * difference with reload, restart or a new monitor. */
 
 #include "sched/state.h"
 
 enum mu_change {
     MU_CHANGE_NONE,
-    MU_CHANGE_UNKNOWN, /* The history does not say; a reload will do where it
-                          tells that no more is needed. */
+    /* Not recorded; a reload suffices if the history shows that no restart is needed. */
+    MU_CHANGE_UNKNOWN,
     MU_CHANGE_RELOADABLE,
     MU_CHANGE_RESTART,
 };
 
-/* Returns the action that forgets the failures of 'resource' on 'node', one for
- * all of them. Like any other it is not for what is not managed, and not done
- * on a node that cannot do anything. */
+/* Returns the single action that clears the failures of 'resource' on 'node'. Like any action, it
+ * does not run for an unmanaged resource or on an unavailable node. */
 struct mu_sched_action *
 mu_change_clear_failcount(struct mu_sched *sched,
                           struct mu_sched_resource *resource, uint32_t node);
 
-/* Tells how the parameters changed since 'op' ran. */
+/* Returns how the parameters changed since 'op' ran. */
 enum mu_change mu_change_of(struct mu_sched *sched,
                             const struct mu_sched_resource *resource,
                             uint32_t node, const struct mu_status_op *op);
@@ -36,8 +34,8 @@ void mu_change_note_agent(struct mu_sched *sched,
                           struct mu_sched_resource *resource, uint32_t node,
                           const struct mu_status_resource *known);
 
-/* Looks at the history of everything active: schedules reloads, restarts, new
- * monitors and the end of monitors that left the configuration. */
+/* Checks the history of all active resources. Schedules reloads, restarts, new monitors, and the
+ * cancellation of removed monitors. */
 void mu_change_run(struct mu_sched *sched);
 
 /* Does what mu_change_run() leaves out for the connection of a replica whose address is that of

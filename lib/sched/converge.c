@@ -21,9 +21,9 @@ disturbed_find(const struct mu_plan *plan)
 }
 
 enum {
-    ROUNDS_MAX = 8, /* Whatever does come to rest needs fewer plans. */
+    ROUNDS_MAX = 8, /* A cluster that converges needs fewer plans. */
     CIRCLE_ROUNDS =
-        3, /* What is still done in the last ones is done for ever. */
+        3, /* Actions that remain in the last rounds never converge. */
 };
 
 static bool
@@ -68,8 +68,7 @@ is_cycle(const struct mu_plan *plan, const bool *is_restless)
                        (action->primitive == MU_PLAN_NONE || !is_restless[action->primitive]));
 }
 
-/* Puts what is into the place of what would be, for all that 'plan' works on.
- */
+/* Keeps the current placement of every resource that 'plan' has actions for. */
 static struct mu_plan *
 placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
            const struct mu_plan *plan)

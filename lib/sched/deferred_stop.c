@@ -21,8 +21,7 @@ mu_deferred_stop_mark_displaced(struct mu_sched *sched)
     }
 }
 
-/* What is known of an action from all that comes after it. Starts, promotes and
- * migrations end the view: what comes after these is another story. */
+/* A summary of the successors of an action. The search ends at starts, promotes and migrations. */
 struct lookahead {
     bool is_urgent;                /* A stop for its own sake waits for it. */
     struct mu_sched_action *start; /* The one that waits for it most. */
@@ -82,8 +81,7 @@ is_missing(const struct mu_sched *sched,
     return true;
 }
 
-/* The start to be ready for: of what is down before what moves, then by
- * priority. */
+/* Selects the start to wait for: a stopped resource before a moving one, then by priority. */
 static void
 start_add(const struct deferral *deferral, struct lookahead *lookahead,
           struct mu_sched_action *start)
@@ -142,8 +140,8 @@ is_active_on(const struct mu_sched_resource *resource, enum mu_role role,
            (role != MU_ROLE_PROMOTED || resource->role == MU_ROLE_PROMOTED);
 }
 
-/* It is bound to what is not there, or no more in that role: an address whose
- * database was demoted serves nobody. */
+/* Its mandatory colocation is no longer satisfied: an address is useless after its database was
+ * demoted. */
 static bool
 has_lost_dependency(const struct mu_sched_resource *resource, uint32_t node)
 {
@@ -177,8 +175,7 @@ must_stop_now(const struct mu_sched *sched, const struct mu_sched_action *down)
            has_lost_dependency(resource, down->node);
 }
 
-/* Something more important shall not wait for its stop. What only restarts
- * where it is gives nobody its place. */
+/* A more important resource must not wait for this stop. A restart in place frees nothing. */
 static bool
 frees_node_for(const struct mu_sched_action *down,
           const struct mu_sched_action *start)
@@ -219,7 +216,7 @@ promote_find(struct mu_sched_resource *resource,
     return found;
 }
 
-/* What the resource loses by 'down' and gets back by. */
+/* Finds the action that restores what 'down' takes from the resource. */
 static struct mu_sched_action *
 return_find(const struct mu_sched_action *down)
 {
@@ -293,7 +290,7 @@ target_find(const struct deferral *deferral, const struct mu_sched_action *down,
     return own && !is_for_missing ? own : start;
 }
 
-/* Tells whether 'action' is met for the first time in this walk. */
+/* Returns whether 'action' is met for the first time in this walk. */
 static bool
 is_first_visit(const struct deferral *deferral, struct mu_sched_action *action)
 {
@@ -304,8 +301,7 @@ is_first_visit(const struct deferral *deferral, struct mu_sched_action *action)
     return true;
 }
 
-/* What 'resource' is bound to leaves the node, or its role there, by 'action'.
- */
+/* Returns whether 'action' removes a colocation primary of 'resource' from the node or its role. */
 static bool
 is_dependency_leaving(const struct mu_sched_resource *resource,
            const struct mu_sched_action *action, uint32_t node)
@@ -329,8 +325,7 @@ is_dependency_leaving(const struct mu_sched_resource *resource,
     return false;
 }
 
-/* Tells whether 'down' comes after that in any case: then there is nothing left
- * to run on for. */
+/* Returns whether 'down' is ordered after such an action anyway; deferring it is then useless. */
 static bool
 follows_leaving_dependency(struct deferral *deferral, struct mu_sched_action *down)
 {
@@ -355,8 +350,7 @@ follows_leaving_dependency(struct deferral *deferral, struct mu_sched_action *do
     return is_found;
 }
 
-/* The instances of a clone are told that something will stop: not long before
- * it does. */
+/* The pre-notification of a stop is deferred with the stop. */
 static bool
 is_pre_notification(const struct mu_sched_action *action)
 {
@@ -382,8 +376,8 @@ followers_add(struct deferral *deferral, const struct mu_sched_action *at,
     }
 }
 
-/* 'down' waits for what is before 'at', unless that follows 'down': then it is
- * to be looked at as well. */
+/* Orders 'down' after the predecessors of 'at'. A predecessor that follows 'down' is visited
+ * instead. */
 static void
 waits_add(struct deferral *deferral, const struct mu_sched_action *at,
           struct mu_sched_action *down, uint32_t followers)
@@ -405,8 +399,7 @@ waits_add(struct deferral *deferral, const struct mu_sched_action *at,
     }
 }
 
-/* 'down' waits for what 'start', or something between them, waits for
- * besides. */
+/* Orders 'down' after the other predecessors of 'start' and of the actions between them. */
 static void
 down_order(struct deferral *deferral, struct mu_sched_action *down,
            struct mu_sched_action *start)
@@ -451,16 +444,16 @@ action_order(struct deferral *deferral, struct mu_sched_action *action)
         action->verb == MU_VERB_FENCE || action->verb == MU_VERB_SHUTDOWN;
 }
 
-/* Actions that wait for each other, found by Tarjan's algorithm. By place in
- * the order, where nothing else is said. */
+/* The strongly connected components (SCC) of the actions, by Tarjan's algorithm. Arrays are indexed
+ * by position in the order, unless noted. */
 struct sccs {
     uint32_t *number; /* In order of the visit, from 1 on; 0: not visited. */
     uint32_t *low;
     uint32_t *scc;              /* From 1 on; 0: not known yet. */
-    const struct mu_edge **next; /* Where to go on. */
-    uint32_t *open;  /* Whose knot is not known yet, in order of the visit. */
-    uint32_t *stops; /* By knot: a stop that was tied, one more; or 0. */
-    uint32_t *next_stop; /* The next one in its knot, likewise. */
+    const struct mu_edge **next; /* The next edge to visit. */
+    uint32_t *open;  /* The stack of actions without an SCC yet. */
+    uint32_t *stops; /* By SCC: 1 + the index of a deferred stop, or 0. */
+    uint32_t *next_stop; /* The next stop in the same SCC, likewise. */
     uint32_t open_count;
     uint32_t numbers_count;
     uint32_t sccs_count;
@@ -475,7 +468,7 @@ scc_enter(const struct deferral *deferral, struct sccs *sccs, uint32_t at)
     sccs->next[at] = deferral->ordered[at]->after;
 }
 
-/* Returns the next action after 'at' that nobody has visited, or NONE. */
+/* Returns the next unvisited successor of 'at', or NONE. */
 static uint32_t
 scc_next(struct sccs *sccs, uint32_t at)
 {
@@ -559,7 +552,7 @@ sccs_find(const struct deferral *deferral)
     return sccs;
 }
 
-/* Gives up what 'at' waits for within its knot. */
+/* Removes the waits of 'at' within its SCC. */
 static void
 cycle_break(const struct deferral *deferral, struct sccs *sccs, uint32_t at)
 {
@@ -580,7 +573,7 @@ cycle_break(const struct deferral *deferral, struct sccs *sccs, uint32_t at)
     }
 }
 
-/* All that stops in the knot of 'at' waits for what 'at' waits for outside. */
+/* Makes all stops in the SCC of 'at' wait for the predecessors of 'at' outside the SCC. */
 static void
 cycle_share_waits(const struct deferral *deferral, const struct sccs *sccs, uint32_t at)
 {
@@ -600,9 +593,8 @@ cycle_share_waits(const struct deferral *deferral, const struct sccs *sccs, uint
     }
 }
 
-/* Two that change places would each wait for the other to go. Those that are
- * in such a knot do not wait for each other, but all of them for what any of
- * them waits for outside: then they go together. */
+/* Two resources that swap nodes would wait for each other. Stops in such a cycle wait instead for
+ * all predecessors outside the cycle, and then run together. */
 static void
 cycles_break(const struct deferral *deferral)
 {

@@ -2,27 +2,23 @@
 #ifndef MU_SCHED_DEFERRED_STOP_H
 #define MU_SCHED_DEFERRED_STOP_H
 
-/* Spare: how long may a healthy service that is to move run on?
+/* Deferred stop: keeps a healthy resource running until its move can complete.
  *
- * A service that moves is stopped here and started there, and its start may
- * have to wait: for the fencing of a lost node, for a slow start, for somebody
- * who looks what runs where. Until then the stop would do nothing but harm. So
- * it waits for all that the start waits for, and only the move itself is felt.
- * The same goes for a demote before a promote, and for live migrations.
+ * The start on the new node might have to wait for fencing, a slow start or a probe. An earlier
+ * stop would only add downtime, so the stop waits for everything that the start waits for. The same
+ * applies to a demote before a promote, and to live migrations.
  *
- * What is stopped for its own sake does not wait: it failed or shall not run,
- * may not stay and can go nowhere, its node is shutting down, what it is bound
- * to has left, or something more important that is down can only start when it
- * is gone. Nor does what has to be stopped before such a thing.
+ * A stop is not deferred if the resource has failed or is disabled, must leave and has no target,
+ * its node is shutting down, its colocation primary has left, or it blocks the start of a more
+ * important resource that is down. Stops that must precede such a stop are not deferred either.
  *
- * Nothing is placed otherwise and no action is added: there are more edges.
- *
- * Invariant: an order that has no loop gets none. */
+ * Only ordering edges are added; placements and actions do not change. Invariant: an acyclic order
+ * stays acyclic. */
 
 #include "sched/state.h"
 
-/* Notes who may not stay where it is. To be called when the scores hold all
- * that is said of places, and nothing of colocations. */
+/* Marks the resources that must leave their node. Call it when the scores include all location
+ * constraints, but no colocations. */
 void mu_deferred_stop_mark_displaced(struct mu_sched *sched);
 
 /* Adds edges (MU_ORDER_SPARING) between the 'count' actions of the plan, which

@@ -90,7 +90,7 @@ mu_explain_new_scores(struct mu_sched *sched)
     return scores;
 }
 
-/* It speaks against all nodes alike. */
+/* The ban applies to all nodes equally. */
 static bool
 is_banned_everywhere(const struct mu_sched *sched, const int32_t *scores)
 {
@@ -186,7 +186,7 @@ mu_explain_place(struct mu_sched *sched, struct mu_sched_action *action)
     }
 }
 
-/* Causes lead to causes: no chain that somebody would read is longer. */
+/* A longer chain of causes would be unreadable. */
 enum { CHAIN_LENGTH_MAX = 64 };
 
 /* Bounded, and a longer chain is as good as a circle. */

@@ -2,12 +2,10 @@
 #ifndef MU_SCHED_EXPLAIN_H
 #define MU_SCHED_EXPLAIN_H
 
-/* Explain: what is noted while deciding, so that lib/explain can put it into the
- * plan?
+/* Explain: records the reasons for the scheduler's decisions, for lib/explain.
  *
- * Notes are made only when reasons are asked for, by those who decide and at
- * the moment when they do. They are numbers and pointers: sentences are made
- * of the few that somebody wants to read. */
+ * Reasons are recorded only on request, at the point of each decision. They are numbers and
+ * pointers; text is generated only for those that are shown. */
 
 #include "sched/state.h"
 
@@ -28,8 +26,7 @@ void mu_explain_discard_since(struct mu_sched *sched,
  * reasons are not asked for. */
 int32_t *mu_explain_before(struct mu_sched *sched, const int32_t *scores);
 
-/* Returns scores per node that say nothing yet, or null when reasons are not
- * asked for. */
+/* Returns scores per node that are still unset, or null when reasons are not asked for. */
 int32_t *mu_explain_new_scores(struct mu_sched *sched);
 
 /* Notes 'reason' for 'resource' with what became of 'scores' since 'before'
@@ -58,9 +55,8 @@ void mu_explain_changed(struct mu_sched *sched, struct mu_sched_action *action,
  * which instances are to be promoted, unless it has a cause already. */
 void mu_explain_place(struct mu_sched *sched, struct mu_sched_action *action);
 
-/* Notes that 'then' is needed because of 'first', by the ordering 'source' (an
- * id, or null: in the nature of things), unless it has a cause already.
- * 'is_before': it comes before 'first'. */
+/* Notes that 'then' is needed because of 'first', by the ordering 'source' (an id, or null:
+ * implicit), unless it has a cause already. 'is_before': it comes before 'first'. */
 void mu_explain_follow(struct mu_sched *sched, struct mu_sched_action *then,
                        const struct mu_sched_action *first, const char *source,
                        bool is_before);

@@ -11,7 +11,7 @@
 #include "sched/remote.h"
 #include "sched/score.h"
 
-/* By name, so that what begins with a name is together. */
+/* Sorts by name, so that entries with a common prefix are adjacent. */
 static int
 entry_cmp(const void *a, const void *b)
 {
@@ -30,7 +30,7 @@ entry_cmp(const void *a, const void *b)
     return (int)left->is_legacy - (int)right->is_legacy;
 }
 
-/* What several attributes tell of one resource becomes one entry. */
+/* Merges the attributes of one resource into one entry. */
 static void
 entries_merge(struct mu_sched *sched, uint32_t node)
 {
@@ -130,8 +130,8 @@ starts_with(const struct mu_sched_failcount *entry, const char *name)
            memcmp(entry->name, name, length) == 0;
 }
 
-/* Of entries that begin with its name. Instances of anonymous clones share the
- * counts of all numbers. */
+/* The entry must start with the resource's name. Instances of anonymous clones share the counts of
+ * all numbers. */
 static bool
 matches_resource(const struct mu_sched_failcount *entry,
          const struct mu_sched_resource *resource)
@@ -228,7 +228,7 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     if (count > 0 && resource->failure_timeout_ms > 0 &&
         is_blocking(sched, resource, node)) {
-        resource->failure_timeout_ms = 0; /* It wants to be looked at. */
+        resource->failure_timeout_ms = 0; /* The failure needs an administrator. */
     }
     if (is_effective && count > 0 && last_ms > 0 &&
         resource->failure_timeout_ms > 0) {
@@ -293,7 +293,7 @@ on_fail_of_promoted(struct mu_sched *sched,
     return MU_ON_FAIL_DEFAULT;
 }
 
-/* What is configured, as far as it makes sense. */
+/* Returns the configured on-fail, if it is valid. */
 static enum mu_on_fail
 on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource,
              uint32_t node, const struct mu_status_op *op)
@@ -310,7 +310,7 @@ on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource,
                            params->role == MU_ROLE_PROMOTED;
     if (params->on_fail == MU_ON_FAIL_DEMOTE && !is_watching_promoted &&
         op->task != MU_OP_TASK_PROMOTE) {
-        return MU_ON_FAIL_DEFAULT; /* It says nothing of the promoted role. */
+        return MU_ON_FAIL_DEFAULT; /* It does not apply to the promoted role. */
     }
     if (op->task == MU_OP_TASK_STOP &&
         (params->on_fail == MU_ON_FAIL_STOP ||
@@ -332,7 +332,7 @@ mu_failure_answer(struct mu_sched *sched,
     enum mu_on_fail on_fail = on_fail_find(sched, resource, node, op);
     bool is_default = on_fail == MU_ON_FAIL_DEFAULT || on_fail == MU_ON_FAIL_RESTART_CONTAINER;
 
-    /* A live cluster judges by itself whether a node without a connection is lost. */
+    /* A live cluster determines by itself whether a node without a connection is lost. */
     if (is_default && mu_remote_is_live(sched, resource) && op->task != MU_OP_TASK_START) {
         return MU_ANSWER_RESTART;
     }

@@ -2,10 +2,10 @@
 #ifndef MU_SCHED_FAILURE_H
 #define MU_SCHED_FAILURE_H
 
-/* Failure: how often did it fail, does that still count, and what follows?
+/* Failure: evaluates fail counts and the response to a failure.
  *
- * Reads fail counts from node attributes, judges their age, and knows the
- * configured answer (on-fail) to the failure of an operation. */
+ * It reads fail counts from node attributes, checks their expiry, and finds the on-fail policy of a
+ * failed operation. */
 
 #include "sched/state.h"
 
@@ -33,7 +33,7 @@ int32_t mu_failure_count(struct mu_sched *sched,
                          struct mu_sched_resource *resource, uint32_t node,
                          bool is_effective, int64_t *ret_last_ms);
 
-/* Tells whether migration-threshold is reached. */
+/* Returns whether migration-threshold is reached. */
 bool mu_failure_is_at_threshold(struct mu_sched *sched,
                              struct mu_sched_resource *resource, uint32_t node);
 

@@ -17,7 +17,7 @@ enum who {
     WHO_COUNT,
 };
 
-/* What a rule is about, and when it holds: all that it names. */
+/* The conditions of a rule, all of which must hold. */
 enum {
     PRIMITIVE = 1 << 0,
     GROUP = 1 << 1,
@@ -167,7 +167,7 @@ static const struct rule {
      MU_ORDER_FIRST_GRAPHS_THEN},
 };
 
-/* Adds what the rules say of 'who' (WHO_COUNT of them) when 'facts' hold. */
+/* Adds the constraints that the rules define for 'who' (WHO_COUNT of them) when 'facts' hold. */
 static void
 rules_apply(struct mu_sched *sched, struct mu_sched_resource *const *who,
             uint32_t facts)

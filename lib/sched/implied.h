@@ -2,10 +2,10 @@
 #ifndef MU_SCHED_IMPLIED_H
 #define MU_SCHED_IMPLIED_H
 
-/* Implied: which orderings are in the nature of things?
+/* Implied: adds the implicit orderings.
  *
- * A resource stops before it starts, the members of a group come one after the
- * other, and a clone runs when its instances do. All of that is one table. */
+ * A resource stops before it starts, the members of a group come one after the other, and a clone
+ * runs when its instances do. All of that is one table. */
 
 #include "sched/state.h"
 

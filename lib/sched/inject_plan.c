@@ -102,7 +102,7 @@ is_active(const struct mu_status_resource *row)
     const struct mu_status_op *last =
         row->ops_count > 0 ? &row->ops[row->ops_count - 1] : NULL;
 
-    /* What is not running although it was to be has failed, and counts. */
+    /* A resource that is unexpectedly not running has failed, and counts. */
     return last && (last->task != MU_OP_TASK_STOP || last->rc != MU_RC_OK) &&
            (last->rc != MU_RC_NOT_RUNNING ||
             last->expected_rc != MU_RC_NOT_RUNNING);
@@ -138,8 +138,7 @@ row_find(const struct rows *rows, const struct mu_action *action)
     return found;
 }
 
-/* The history of the action's resource on its node; a new one goes where the
- * order of ids wants it. */
+/* The history of the action's resource on its node; a new one is inserted in id order. */
 static struct mu_status_resource *
 row_get(struct simulation *simulation, const struct mu_action *action)
 {
@@ -161,7 +160,7 @@ row_get(struct simulation *simulation, const struct mu_action *action)
     return &rows->items.items[at];
 }
 
-/* What is no longer configured is run with what is remembered. */
+/* A removed resource uses its recorded parameters. */
 static const char *
 digest_of(struct simulation *simulation, const struct mu_action *action,
           const char *name, int64_t interval_ms)
@@ -187,7 +186,7 @@ row_clear(struct mu_status_resource *row)
     row->shutdown_lock_ms = 0;
 }
 
-/* What made it active did so with the parameters of today, so to say. */
+/* After a reload, the start counts as having used the current parameters. */
 static void
 reloaded_note(struct simulation *simulation, struct mu_status_resource *row,
               const struct mu_action *action)
@@ -216,8 +215,8 @@ failure_put(struct simulation *simulation, const struct mu_action *action,
                             &failure, false);
 }
 
-/* The agent has answered 'rc': what the cluster would write down. A failure needs no
- * entry besides, since the newest one tells of it. */
+/* Records the result 'rc' as the cluster would. A failure needs no separate entry, because the
+ * newest one shows it. */
 static void
 result_put(struct simulation *simulation, struct mu_status_resource *row,
            const struct mu_action *action, int32_t rc)
@@ -258,7 +257,7 @@ result_put(struct simulation *simulation, struct mu_status_resource *row,
     }
 }
 
-/* What is not true any more. */
+/* Removes obsolete history entries. */
 static void
 history_prune(struct simulation *simulation, struct mu_status_resource *row,
             const struct mu_action *action)
@@ -276,7 +275,7 @@ history_prune(struct simulation *simulation, struct mu_status_resource *row,
     }
 }
 
-/* What could not be stopped is left in the role that its monitors have told. */
+/* A resource whose stop fails keeps the role that its monitors reported. */
 static void
 resource_action_apply(struct simulation *simulation, const struct mu_action *action, bool is_ok)
 {
@@ -298,7 +297,7 @@ node_set_down(struct simulation *simulation, uint32_t node)
 {
     mu_status_set_node_down(&simulation->status->nodes[node]);
     for (size_t i = 0; i < simulation->nodes[node].items.count; i++) {
-        /* What is locked to it stays so. */
+        /* Shutdown locks are kept. */
         simulation->nodes[node].items.items[i].ops_count = 0;
     }
 }
@@ -322,7 +321,7 @@ failures_clear(struct simulation *simulation, const struct mu_action *action)
     mu_status_remove_ops(simulation->arena, row_get(simulation, action), &failures);
 }
 
-/* Changes of what is known, without any agent. */
+/* Applies a status change that involves no agent. */
 static void
 node_action_apply(struct simulation *simulation, const struct mu_action *action)
 {
@@ -442,8 +441,8 @@ action_apply(struct simulation *simulation, const struct mu_action *action)
     }
 }
 
-/* What was under way before the plan, and was not done again, has succeeded.
- * Recurring operations are always under way. */
+/* Operations that were pending before the plan, and were not repeated, succeed. Recurring
+ * operations stay pending. */
 static void
 pending_end(struct simulation *simulation, struct mu_status_resource *row)
 {

@@ -49,7 +49,7 @@ is_redefined(const struct mu_sched *sched, const struct mu_sched_action *action)
     return false;
 }
 
-/* Tells whether 'other' is an action of another resource, and notes it if so.
+/* Returns whether 'other' is an action of another resource, and notes it if so.
  */
 static bool
 other_note(const struct mu_sched_action *action,

@@ -15,8 +15,7 @@ struct gating {
     uint32_t actions_count;
     uint32_t *gates; /* Per resource that stands for others, and one for all:
                         the action that waits for their probes, or NONE. */
-    uint32_t *ties;  /* Per resource: towards the one that stands for all
-                        that it is tied to. */
+    uint32_t *ties;  /* Per resource: its parent in the union-find forest. */
     uint32_t *probes; /* Actions that are probes. */
     uint32_t probes_count;
     bool *is_before; /* Per action: a probe waits for it. */
@@ -44,7 +43,7 @@ probes_find(struct gating *gating)
     }
 }
 
-/* Only what has not begun can wait. The move of a connection disturbs no service. */
+/* Only an action that has not started can wait. The move of a connection disturbs no service. */
 static bool
 is_disruptive(const struct mu_config *config, const struct mu_action *action)
 {

@@ -149,8 +149,8 @@ node_hold(struct mu_sched_node *node)
     node->is_standby = true;
 }
 
-/* Tells whether the planner may do something about a node that is unreachable. One in maintenance
- * may have been disconnected on purpose. */
+/* Returns whether the scheduler may do something about a node that is unreachable. One in
+ * maintenance may have been disconnected on purpose. */
 static bool
 may_recover(const struct mu_sched *sched, const struct mu_sched_node *node)
 {

@@ -2,10 +2,10 @@
 #ifndef MU_SCHED_REMOTE_H
 #define MU_SCHED_REMOTE_H
 
-/* Remote: is a remote, guest or bundle node there, and must it be fenced?
+/* Remote: determines whether a remote, guest or bundle node is online or must be fenced.
  *
- * In a file this follows from the histories of its connection and its container, so these are
- * read before the node's own. A live cluster states it (mu_status_node.remote_state), and its
+ * In a file this follows from the histories of its connection and its container, so these are read
+ * before the node's own. A live cluster states it (mu_status_node.remote_state), and its
  * connections come and go without any effect on what runs behind them.
  *
  * Invariant: a node with 'is_guest' has a connection, and that has a container. */
@@ -19,11 +19,11 @@ void mu_remote_link(struct mu_sched *sched);
 void mu_remote_link_removed(struct mu_sched *sched, struct mu_sched_resource *resource,
                             const struct mu_status_resource *known);
 
-/* Tells whether enough is known of its connection to judge 'node'. */
+/* Returns whether enough is known of its connection to evaluate 'node'. */
 bool mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node *node);
 
-/* Takes the nodes of a live cluster as they are stated until they are judged, because the history
- * of another node can name one as the target of a live migration. */
+/* Takes the nodes of a live cluster as they are stated until they are evaluated, because the
+ * history of another node can name one as the target of a live migration. */
 void mu_remote_presume(struct mu_sched *sched);
 
 /* Sets the flags of 'node', before its history is read. */
@@ -35,21 +35,21 @@ void mu_remote_conclude(struct mu_sched *sched);
 /* Answers a failure of 'connection' by fencing its node. */
 void mu_remote_reset(struct mu_sched *sched, struct mu_sched_resource *connection);
 
-/* Tells whether 'resource' is the connection to a node whose state the cluster states. */
+/* Returns whether 'resource' is the connection to a node whose state the cluster states. */
 static inline bool
 mu_remote_is_live(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     return resource->remote_node != MU_STATE_NONE && sched->nodes[resource->remote_node].is_live;
 }
 
-/* Tells whether 'resource' is the connection to a machine of its own. */
+/* Returns whether 'resource' is the connection to a machine of its own. */
 static inline bool
 mu_remote_is_of_machine(const struct mu_sched_resource *resource)
 {
     return resource->remote_node != MU_STATE_NONE && !resource->container;
 }
 
-/* Tells whether 'resource' is the connection to a replica of a bundle. */
+/* Returns whether 'resource' is the connection to a replica of a bundle. */
 static inline bool
 mu_remote_is_of_replica(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {

@@ -123,7 +123,7 @@ machine_order(struct mu_sched *sched, struct mu_sched_action *action)
     }
 }
 
-/* Tells whether a guest can be asked now, whatever becomes of its container. */
+/* Returns whether a guest can be asked now, whatever becomes of its container. */
 static bool
 is_live_and_up(const struct mu_sched_node *guest)
 {

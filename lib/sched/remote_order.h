@@ -2,7 +2,7 @@
 #ifndef MU_SCHED_REMOTE_ORDER_H
 #define MU_SCHED_REMOTE_ORDER_H
 
-/* Remote order: when can something be done on a remote node?
+/* Remote order: orders the actions on remote nodes.
  *
  * Only while it is connected: what comes up there waits for the start of the connection, and the
  * stop of the connection for what goes down. If the connection cannot be restored, and something
@@ -13,16 +13,16 @@
 /* Orders the actions on remote nodes relative to their connections and containers. */
 void mu_remote_order_run(struct mu_sched *sched);
 
-/* Tells whether 'resource' is to be probed on the remote node 'node'. Where the answer is no
+/* Returns whether 'resource' is to be probed on the remote node 'node'. Where the answer is no
  * because the container stops or starts, orders the start of 'resource' after that. */
 bool mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
                            uint32_t node);
 
-/* Tells whether a live migration can rely on its two nodes. Pacemaker plans one even from a guest
+/* Returns whether a live migration can rely on its two nodes. Pacemaker plans one even from a guest
  * that is being fenced, or to one that is not up; a live cluster stops and starts instead. */
 bool mu_remote_order_may_migrate(const struct mu_sched *sched, uint32_t source, uint32_t target);
 
-/* Tells whether 'node' is a machine whose connection has failed and cannot be restored. */
+/* Returns whether 'node' is a machine whose connection has failed and cannot be restored. */
 bool mu_remote_order_is_failed(const struct mu_sched *sched, const struct mu_sched_node *node);
 
 #endif /* MU_SCHED_REMOTE_ORDER_H */

@@ -117,7 +117,7 @@ host_of(const struct mu_sched *sched, const struct mu_sched_resource *connection
                                                        : mu_state_current_node(sched, connection);
 }
 
-/* Tells whether 'connection' is to stay where it is if nothing else speaks for another member. */
+/* Returns whether 'connection' is to stay where it is if nothing else favors another member. */
 static bool
 is_settled(const struct mu_sched *sched, const struct mu_sched_resource *connection,
            uint32_t *room)

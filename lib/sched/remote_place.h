@@ -2,7 +2,7 @@
 #ifndef MU_SCHED_REMOTE_PLACE_H
 #define MU_SCHED_REMOTE_PLACE_H
 
-/* Remote place: what may run on a remote node, and where does its connection go?
+/* Remote place: restricts the resources on remote nodes, and places their connections.
  *
  * Connections are placed before all else, because that decides whether their nodes can be used.
  * Connections, fence devices and the containers of guest nodes run on members only. */

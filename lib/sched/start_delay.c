@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Tells whether the plan does something to the resource of 'action' first. */
+/* Returns whether the plan does something to the resource of 'action' first. */
 static bool
 is_unsettled(const struct mu_plan *plan, const struct mu_action *action)
 {

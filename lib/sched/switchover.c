@@ -47,7 +47,7 @@ is_planned(const struct mu_plan *plan, enum mu_task task, uint32_t primitive, ui
                       one->primitive == primitive && (node == MU_PLAN_NONE || one->node == node));
 }
 
-/* Tells whether an earlier plan has demoted an instance, and has not stopped it. The record of a
+/* Returns whether an earlier plan has demoted an instance, and has not stopped it. The record of a
  * failed stop replaces that of the demotion. An instance that has had a successor is a replica. */
 static bool
 was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
@@ -81,7 +81,7 @@ was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
            has_mark(snapshot, mu_drain_mark_name_demoted(arena, id, node->name));
 }
 
-/* Tells whether the instance at 'place' has at least 'role' before the plan. */
+/* Returns whether the instance at 'place' has at least 'role' before the plan. */
 static bool
 has_role(const struct mu_plan *plan, const struct mu_plan_placement *place, enum mu_role role)
 {

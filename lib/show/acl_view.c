@@ -63,8 +63,8 @@ is_needed_status(const struct mu_acl_view *view, const struct mu_doc_element *el
             mu_index_find(&view->visible, id) != MU_INDEX_NONE);
 }
 
-/* Names of what is hidden, but not those that something visible has, too: these
- * are known first. */
+/* Collects the hidden names, except those shared with a visible object, which are collected
+ * first. */
 static void
 names_collect(struct mu_acl_view *view)
 {
@@ -207,7 +207,7 @@ view_fill(struct mu_acl_view *view, const char *resource)
 {
     view->is_made = view->cib && (view->is_reader || status_add(view, resource));
     if (!view->is_made) {
-        /* Who cannot be judged sees nothing. */
+        /* A user whose access cannot be evaluated sees nothing. */
         mu_doc_free(view->cib);
         view->cib = NULL;
         view->is_all_hidden = true;

@@ -2,12 +2,12 @@
 #ifndef MU_SHOW_ACL_VIEW_H
 #define MU_SHOW_ACL_VIEW_H
 
-/* Acl view: what may one user see of the cluster now?
+/* ACL view: the part of the cluster that one user may read.
  *
- * Made of the access control lists and the CIB with its status, for the newest one who
- * was asked about. Passwords and the like are for those alone who may change them.
+ * It is computed from the ACLs and the CIB with its status, for the most recently requested user.
+ * Secrets are visible only to users who may change them.
  *
- * Invariant: who cannot be judged sees nothing. */
+ * Invariant: a user whose access cannot be evaluated sees nothing. */
 
 #include <jansson.h>
 
@@ -19,13 +19,13 @@
 #include "replica/request.h"
 #include "replica/state.h"
 
-/* What the newest one who was asked about may see; it is made again when the state
- * or the user is another. */
+/* The view of the most recently requested user. It is rebuilt when the state or the user
+ * changes. */
 struct mu_acl_view {
     struct mu_arena arena;
     bool is_frugal; /* Set by the owner: a view that would be expensive is left unmade. */
     bool is_made;
-    bool is_asked; /* Else there is no limit. */
+    bool is_asked; /* False: access is unrestricted. */
     bool is_open;  /* All may be seen. */
     bool is_all_hidden; /* Nothing may be. */
     bool is_status_hidden; /* A node's state or a visible resource's history is. */
@@ -35,11 +35,11 @@ struct mu_acl_view {
     struct mu_acl_user user;
     struct mu_doc *cib;          /* With its status, abridged by acl_status.h. */
     const struct mu_acl *acl;
-    struct mu_index hidden;     /* Names of hidden things. */
-    struct mu_index visible;    /* Names of what is visible. */
+    struct mu_index hidden;     /* Names of hidden objects. */
+    struct mu_index visible;    /* Names of visible objects. */
     mu_secret_values secrets;   /* Values that are in no answer. */
     bool is_writer;             /* No secret is kept from this user, now or ever. */
-    struct mu_index attributes; /* Of hidden attributes of nodes. */
+    struct mu_index attributes; /* The attributes of hidden attributes of nodes. */
 };
 
 /* Makes 'view' empty. */
@@ -61,7 +61,7 @@ bool mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_stat
 /* Adds the history of 'resource' on every node to 'view->cib'. */
 void mu_acl_view_include(struct mu_acl_view *view, const char *resource);
 
-/* Tells whether all of an answer or an event may be told. */
+/* Returns whether the user may read all of a response or an event. */
 bool mu_acl_view_is_all_visible(const struct mu_acl_view *view, const char *text,
                           size_t size);
 
@@ -72,7 +72,7 @@ bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
  * null for a client without restrictions. */
 json_t *mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event);
 
-/* Returns what of an answer or an event may be told, on the heap; null: nothing. */
+/* Returns the readable part of a response or an event, on the heap, or null if there is none. */
 char *mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size,
                       bool is_event);
 
@@ -81,9 +81,9 @@ char *mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size
 struct mu_span mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena,
                                    struct mu_span xml, json_t *rest);
 
-/* Puts back what stands as MU_NAMES_HIDDEN in the configuration that 'request' brings: it
- * was read by somebody who may not see passwords, or comes from a report. -EINVAL with a
- * sentence when 'state' has no value for it. */
+/* Restores the values that are MU_NAMES_HIDDEN in the configuration of 'request', which comes from
+ * a restricted user or from a report. Returns -EINVAL with a message if 'state' has no such
+ * value. */
 MU_NODISCARD int mu_acl_view_restore(const struct mu_state *state,
                                      struct mu_request *request,
                                      struct mu_arena *scratch, struct mu_errbuf *err);

@@ -137,8 +137,8 @@ text_clean(const struct mu_acl_view *view, const char *key, const char *text)
     return result;
 }
 
-/* Whether an event or a timeline is about a resource that is hidden or deleted. For a
- * deleted resource, no role says any more who could see it. */
+/* Whether an event or a timeline is about a resource that is hidden or deleted. For a deleted
+ * resource, no role defines any more who could see it. */
 static bool
 is_hidden_event(const struct mu_acl_view *view, const json_t *part)
 {
@@ -256,7 +256,7 @@ struct part {
 };
 typedef MU_VEC(struct part) part_vec;
 
-/* Attributes of nodes stand under their own names. */
+/* Node attributes are keyed by their names. */
 static void
 attributes_clean(const struct mu_acl_view *view, json_t *attributes)
 {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Restore: passwords that somebody could not see come back as what stands for them, and
- * must not be lost by that. */
+/* Restores masked passwords in a submitted configuration, so that an edit does not lose them. */
 
 #include <errno.h>
 #include <string.h>
@@ -87,7 +86,7 @@ mu_acl_view_restore(const struct mu_state *state, struct mu_request *request,
         mu_doc_parse(state->config_xml, &current, NULL) < 0) {
         return 0;
     }
-    /* What is no XML is told by who looks at all of it. */
+    /* Invalid XML is reported by the full validation. */
     if (mu_doc_parse(request->xml, &wanted, NULL) == 0) {
         struct mu_doc_element *root = mu_doc_edit(wanted, mu_doc_root(wanted));
 

@@ -2,11 +2,10 @@
 #ifndef MU_SHOW_COUNTS_H
 #define MU_SHOW_COUNTS_H
 
-/* Counts: how long did operations, fencings, failovers and plans take, in numbers
- * that only grow?
+/* Counts: monotonic histograms of the durations of operations, fencing, failovers and plans.
  *
- * Monitoring compares them from one look to the next. They begin with the daemon, and
- * name no resource. */
+ * Monitoring compares successive scrapes. The counters start with the daemon and name no
+ * resource. */
 
 #include <jansson.h>
 #include <stdint.h>
@@ -18,7 +17,7 @@ enum {
     MU_COUNTS_ROWS_COUNT = 32,
 };
 
-/* What took how long. */
+/* One histogram. */
 struct mu_counts_row {
     char kind[16]; /* operation, fencing, failover or plan. */
     char task[24];

@@ -2,11 +2,11 @@
 #ifndef MU_SHOW_HAZARD_H
 #define MU_SHOW_HAZARD_H
 
-/* Hazard: what would prevent the next recovery, though all services run?
+/* Hazard: finds what would prevent the next recovery although all services run.
  *
- * Interprets Corosync's votes, the results of fence checks, leases and the state disks.
- * The daemon and the tools get the facts for an audit from the same JSON, so
- * they reach the same verdict. muster-api(7) describes that JSON. */
+ * Interprets Corosync's votes, the results of fence checks, leases and the state disks. The daemon
+ * and the tools get the facts for an audit from the same JSON, so they reach the same verdict.
+ * muster-api(7) describes that JSON. */
 
 #include "base/diagnostic.h"
 #include "show/status_context.h"

@@ -2,10 +2,10 @@
 #ifndef MU_SHOW_HEALTH_H
 #define MU_SHOW_HEALTH_H
 
-/* Health: which wanted services are down with no recovery under way?
+/* Health: lists the expected services that are down with no recovery in progress.
  *
- * A service is up if an instance that has not failed has the wanted role (see
- * whatif/wanted.h) on a node that is not unclean. A connection is no service. */
+ * A service is up if an instance that has not failed has the wanted role (see whatif/wanted.h) on a
+ * node that is not unclean. A connection is no service. */
 
 #include "show/status_context.h"
 #include "show/tree.h"

@@ -202,7 +202,7 @@ curve_build(const struct mu_load_series_row *row, enum metric metric, const stru
     return points_build(points, axis, mean_of);
 }
 
-/* No role says any more who could see a node that was removed. */
+/* No role defines any more who could see a node that was removed. */
 static bool
 is_visible(const struct mu_acl_view *view, const char *node)
 {

@@ -181,7 +181,8 @@ mu_show_remote_describe_takeover(const struct mu_status_context *context, uint32
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
     char span[MU_TIME_SIZE];
 
-    /* A remote node does not say who has taken over, so only one node must be left to suspect. */
+    /* A remote node does not report which node has taken over, so only one node must be left to
+     * suspect. */
     if (!remote || !node || !mu_state_is_voter(node) || takeover->view != state->view ||
         mu_state_count_voters(state) != 2 || mu_state_find_member(state, node_id)) {
         return NULL;
@@ -218,7 +219,7 @@ find_missing_voter(const struct mu_state *state)
     return NULL;
 }
 
-/* Says what becomes of a node that the cluster is trying to connect and has not given up. */
+/* Describes the next step for a node that the cluster is trying to connect and has not given up. */
 static void
 add_next_step(const struct mu_status_context *context, const struct mu_state_node *node,
             struct mu_diagnostic *problem, struct mu_arena *arena)

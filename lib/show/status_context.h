@@ -2,10 +2,9 @@
 #ifndef MU_SHOW_STATUS_CONTEXT_H
 #define MU_SHOW_STATUS_CONTEXT_H
 
-/* Sight: what can be seen of the cluster at one moment?
+/* Status context: the state, snapshot and plan to be rendered.
  *
- * All that lib/show tells is made of it. Who looks fills it in, and owns what it
- * points to. */
+ * It is the only input of lib/show. The caller fills it in and owns what it points to. */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -49,10 +48,10 @@ struct mu_status_context {
     uint32_t node_id;     /* Ours. */
     uint32_t coordinator; /* Node id, or 0. */
     bool is_quorate;
-    bool is_lease_expired; /* This node hears nothing of the others, nor of itself. */
+    bool is_lease_expired; /* This node receives no messages, not even its own. */
     bool is_idle;
     int64_t wall_ms;
-    const char *trouble;      /* What the daemon cannot do, or null. */
+    const char *trouble;      /* A fault of the daemon, or null. */
     uint32_t outdated_id;     /* As mu_core_find_outdated() returns it. */
     const char *unsupported;  /* As mu_core_list_unsupported() returns it. */
     const char *awaited;      /* As mu_core_list_awaited() returns it. */

@@ -73,7 +73,7 @@ steps_make(const struct build *build)
     return steps;
 }
 
-/* What the plan does next to bring 'item' where it is wanted, or null. */
+/* Returns the plan's next action towards the target state of 'item', or null. */
 static const char *
 next_task(const struct build *build, const struct steps *steps,
           const struct mu_tree_item *item)
@@ -145,7 +145,7 @@ agent_text(const struct build *build, const char *class_name, const char *provid
                         provider ? provider : "", provider ? ":" : "", type);
 }
 
-/* Of what is no longer configured the history knows it. */
+/* For a removed resource, the agent comes from the history. */
 static const char *
 agent_of(const struct build *build, const struct mu_plan_placement *place)
 {
@@ -287,7 +287,7 @@ meta_is(const struct mu_params_context *context, const char *name, bool otherwis
     return mu_value_bool(mu_params_meta(context, name, NULL), otherwise);
 }
 
-/* What the configuration says of an item itself. */
+/* Reads the item's own meta attributes. */
 static void
 meta_read(const struct build *build, struct mu_tree_item *item)
 {
@@ -364,7 +364,7 @@ primitive_add(const struct build *build, uint32_t index, struct mu_tree_item *pa
         if (is_copy && parent->number != item->number) {
             continue;
         }
-        /* Numbers of what is not unique are nobody's business. */
+        /* The instance numbers of anonymous clones are not shown. */
         if (parent && !parent->is_unique && colon) {
             item->id = mu_arena_strndup(build->arena, item->id,
                                         (size_t)(colon - item->id));
@@ -491,7 +491,7 @@ replicas_add(const struct build *build, struct mu_tree_item *bundle)
     }
 }
 
-/* What a group or clone has of all its members. */
+/* Aggregates a member's state into its group or clone. */
 static void
 child_aggregate(struct mu_tree_item *item)
 {

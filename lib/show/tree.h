@@ -2,11 +2,11 @@
 #ifndef MU_SHOW_TREE_H
 #define MU_SHOW_TREE_H
 
-/* Tree: what is there, where is it, and is it as it should be?
+/* Tree: the resource hierarchy, with the location and health of each item.
  *
- * Made of a snapshot and the plan for it; whatever shows resources renders it: the
- * status as JSON, and with that "muster status", "muster top", metrics and the web
- * page, and the text and XML of crm_mon.
+ * Made of a snapshot and the plan for it; whatever shows resources renders it: the status as JSON,
+ * and with that "muster status", "muster top", metrics and the web page, and the text and XML of
+ * crm_mon.
  *
  * Invariant: copies are in the order of their numbers. */
 
@@ -27,13 +27,13 @@ enum mu_tree_part {
 
 struct mu_tree_item {
     enum mu_resource_kind kind;
-    const char *id;       /* Copies that are not told apart share it. */
+    const char *id;       /* Anonymous instances share it. */
     const char *name;     /* With the number of the copy, such as ping:0. */
     const char *resource; /* Of a primitive, as agent and history know it. */
     const char *agent;    /* Likewise: class:provider:type. */
     uint32_t index;       /* Into config->resources, or MU_CONFIG_NONE: no longer
                              configured. */
-    uint32_t number;      /* Of the copy, or MU_CONFIG_NONE outside clones. */
+    uint32_t number;      /* The number of the copy, or MU_CONFIG_NONE outside clones. */
     enum mu_role role;    /* The most it is anywhere. */
     enum mu_role best_role; /* The highest among the copies of a primitive. The same part of
                                all replicas counts as copies. */
@@ -64,12 +64,11 @@ struct mu_tree_item {
     int64_t copies_max; /* Clones: clone-max. */
     const struct mu_tree_item *parent;      /* Or null. */
     MU_VEC(struct mu_tree_item *) children; /* Members or copies. */
-    uint32_t rows_count;                    /* All that is in it. */
+    uint32_t rows_count;                    /* The number of descendants. */
 };
 
 struct mu_tree {
-    MU_VEC(struct mu_tree_item *) items; /* Those in no other; what is no longer
-                                            configured comes last. */
+    MU_VEC(struct mu_tree_item *) items; /* Top-level items; removed resources come last. */
     MU_VEC(struct mu_tree_item *) rows;  /* All, each followed by what is in it. */
     struct mu_tree_item **instances; /* Primitives, by 'index', then by name. */
     uint32_t instances_count;

@@ -23,7 +23,7 @@ mu_agent_read_stamp(const char *path)
     return (struct mu_digest){0};
 }
 
-/* Tells whether a name from the configuration may become part of a path. */
+/* Returns whether a name from the configuration may become part of a path. */
 static int
 name_validate(const char *name, const char *what, struct mu_errbuf *err)
 {
@@ -106,7 +106,7 @@ mu_agent_check_path(const char *path, struct mu_errbuf *err)
         mu_errbuf_set(err, "%s is not a file", path);
         return -EACCES;
     }
-    /* Root may run a file as soon as anybody may: ask for any x bit. */
+    /* Root may execute a file that has any execute bit. */
     if (access(path, X_OK) < 0) {
         mu_errbuf_set(err, "%s is not executable", path);
         return -EACCES;

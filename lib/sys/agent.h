@@ -12,7 +12,7 @@
 #include "base/span.h"
 #include "model/agent_env.h"
 
-/* What the configuration calls an agent. */
+/* An agent's name in the configuration. */
 struct mu_agent_name {
     enum mu_agent_class agent_class;
     const char *provider; /* OCF only, else null. */
@@ -20,21 +20,21 @@ struct mu_agent_name {
 };
 
 struct mu_agent_command {
-    char *path;           /* Of the program. */
+    char *path;           /* The path of the program. */
     char **argv;          /* Ends with null. */
     char **envp;          /* Ends with null; sorted. */
-    struct mu_span input; /* What it reads; empty: /dev/null. */
+    struct mu_span input; /* Standard input; empty: /dev/null. */
 };
 
-/* Tells which program an agent is; '*ret_path' is on 'arena'. 0, -ENOTSUP for
- * classes that are no programs, -EINVAL for a name that may not become part of
- * a path, or negative errno when there is no such program; with a sentence. */
+/* Finds the executable of an agent; '*ret_path' is on 'arena'. 0, -ENOTSUP for classes that have no
+ * executables, -EINVAL for a name that may not become part of a path, or negative errno when there
+ * is no such program; with a message. */
 MU_NODISCARD int mu_agent_locate(struct mu_arena *arena,
                                  const struct mu_agent_host *host,
                                  const struct mu_agent_name *name,
                                  char **ret_path, struct mu_errbuf *err);
 
-/* Tells whether 'path' is a program that can be run here. 0, or negative errno with a
+/* Returns whether 'path' is a program that can be run here. 0, or negative errno with a
  * sentence. */
 MU_NODISCARD int mu_agent_check_path(const char *path, struct mu_errbuf *err);
 

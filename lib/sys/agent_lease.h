@@ -2,20 +2,20 @@
 #ifndef MU_SYS_AGENT_LEASE_H
 #define MU_SYS_AGENT_LEASE_H
 
-/* Agent lease: tells whether a lease device (model/lease.h) is built in on this machine.
+/* Agent lease: determines whether a lease device (model/lease.h) is built in on this machine.
  *
- * Where the sbd daemon runs, it owns the watchdog and the disks, and fence_sbd is an agent like
- * any other. */
+ * Where the sbd daemon runs, it owns the watchdog and the disks, and fence_sbd is an agent like any
+ * other. */
 
 #include <stdbool.h>
 
-/* Tells whether the sbd daemon runs here. A command such as "sbd list" does not count. */
+/* Returns whether the sbd daemon runs here. A command such as "sbd list" does not count. */
 bool mu_agent_lease_has_sbd(void);
 
 /* The same with the processes in the directory 'proc'. */
 bool mu_agent_lease_find_sbd(const char *proc);
 
-/* Tells whether a fence device of 'type' needs no agent here. */
+/* Returns whether a fence device of 'type' needs no agent here. */
 bool mu_agent_lease_is_builtin(const char *type);
 
 #endif /* MU_SYS_AGENT_LEASE_H */

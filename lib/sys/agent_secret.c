@@ -18,8 +18,8 @@ enum {
 
 static const char marker[] = "lrm://";
 
-/* Returns the text of a file without white space at its end, or null with
- * errno. A file that is no file must not hold up the daemon. */
+/* Returns the text of a file without white space at its end, or null with errno. A special file
+ * must not block the daemon. */
 static char *
 text_read(struct mu_arena *arena, const char *path)
 {

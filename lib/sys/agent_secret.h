@@ -2,11 +2,10 @@
 #ifndef MU_SYS_AGENT_SECRET_H
 #define MU_SYS_AGENT_SECRET_H
 
-/* Agent secret: what does a parameter say that the configuration keeps silent
- * about?
+/* Agent secret: reads the parameter values that are stored outside the configuration.
  *
- * cibsecret(8) writes a value to a file on each node, beside it its checksum,
- * and "lrm://" into the configuration. Agents get the value. */
+ * cibsecret(8) writes a value to a file on each node, beside it its checksum, and "lrm://" into the
+ * configuration. Agents get the value. */
 
 #include "base/errbuf.h"
 #include "model/agent_env.h"
@@ -19,8 +18,8 @@ MU_NODISCARD int mu_agent_secret_get(const struct mu_agent_context *context,
                                      const char **ret_value,
                                      struct mu_errbuf *err);
 
-/* Takes the values of secret parameters out of 'text', which the agent of
- * 'context' said and everybody may read. */
+/* Removes the values of secret parameters from 'text', which is output of the agent of 'context'
+ * that any user may read. */
 void mu_agent_secret_hide(const struct mu_agent_context *context, char *text);
 
 #endif /* MU_SYS_AGENT_SECRET_H */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Tells whether the first line that begins with 'prefix' contains 'part'. */
+/* Returns whether the first line that begins with 'prefix' contains 'part'. */
 static bool
 has_line(const char *path, const char *prefix, const char *part)
 {

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/* Tells whether the kernel reports a hypervisor. False does not prove that there is none. */
+/* Returns whether the kernel reports a hypervisor. False does not prove that there is none. */
 bool mu_hypervisor_is_present(void);
 
 #endif /* MU_SYS_HYPERVISOR_H */

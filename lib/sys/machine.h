@@ -13,7 +13,7 @@
 
 enum { MU_MACHINE_BOOT_ID_SIZE = 128 };
 
-/* Tells whether this process runs in a container or a lab node. */
+/* Returns whether this process runs in a container or a lab node. */
 bool mu_machine_is_container(void);
 
 /* Reads MUSTER_BOOT_ID, or else the kernel's boot ID. */

@@ -8,7 +8,7 @@
 
 #include "base/arena.h"
 
-/* Tells whether the command 'name' there is Muster's. A missing command is not. */
+/* Returns whether the command 'name' there is Muster's. A missing command is not. */
 bool mu_pcmk_command_is_ours(const char *name);
 
 /* Returns a command that the script at 'path' names by its system path and that is not Muster's.

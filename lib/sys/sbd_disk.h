@@ -50,7 +50,7 @@ MU_NODISCARD int mu_sbd_disk_open(struct mu_sbd_disk *disk, const char *path,
 
 void mu_sbd_disk_close(struct mu_sbd_disk *disk);
 
-/* Tells whether the disk is open and 'path' still leads to it. */
+/* Returns whether the disk is open and 'path' still leads to it. */
 bool mu_sbd_disk_is_at(const struct mu_sbd_disk *disk, const char *path);
 
 /* Reads the header and the slots. -ENODATA without a header, -EPROTO with an unusable one. */

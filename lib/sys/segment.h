@@ -20,7 +20,7 @@ enum { MU_SEGMENT_FORMAT = 1, MU_SEGMENT_VERSION_SIZE = 32 };
 struct mu_segment_header {
     int64_t start_ms;
     bool is_redacted;
-    char version[MU_SEGMENT_VERSION_SIZE]; /* Of the daemon that made the recording. */
+    char version[MU_SEGMENT_VERSION_SIZE]; /* The version of the daemon that made the recording. */
 };
 
 struct mu_segment_block {

@@ -91,7 +91,7 @@ time_text(struct mu_arena *arena, int64_t wall_ms)
 }
 
 struct neighbors {
-    const char *path;   /* Of the segment that starts last, up to the time; or null. */
+    const char *path;   /* The path of the segment that starts last, up to the time; or null. */
     int64_t start_ms;   /* Of that segment. */
     int64_t next_ms;    /* The first start after the time; INT64_MAX: none. */
     bool is_unreadable; /* The file after 'path' has no valid header. */

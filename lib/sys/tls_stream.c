@@ -239,7 +239,7 @@ on_ready(void *user, int fd, int events)
     if (stream->phase == HANDSHAKING && !stream->is_freed) {
         handshake_continue(stream);
     }
-    /* First, because the last message of a peer says why a write fails. */
+    /* First, because the last message of a peer explains why a write fails. */
     if (events & (POLLIN | POLLHUP | POLLERR)) {
         input_read(stream);
     }

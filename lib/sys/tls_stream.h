@@ -4,9 +4,9 @@
 
 /* TLS stream: exchanges messages with the holder of a pre-shared key, without blocking.
  *
- * The session is that of tls.h. A message is its size, as a 32-bit big-endian number, and
- * its bytes. The peer is not trusted: memory grows only with bytes that have arrived, and one
- * turn of the loop reads a bounded amount. A server tells by its TLS alert why it rejects a key.
+ * The session is that of tls.h. A message is its size, as a 32-bit big-endian number, and its
+ * bytes. The peer is not trusted: memory grows only with bytes that have arrived, and one turn of
+ * the loop reads a bounded amount. A server reports by its TLS alert why it rejects a key.
  *
  * Invariants: the handler is only called from the loop, and can free the stream. 'failed' is its
  * last call. A stream that has nothing to send or to complete holds no buffer of its own. */
@@ -51,13 +51,13 @@ struct mu_tls_stream *mu_tls_stream_new(const struct mu_tls_stream_config *confi
 /* Sends or queues a copy of 'message' on an open stream. */
 void mu_tls_stream_send(struct mu_tls_stream *stream, struct mu_span message);
 
-/* Tells whether bytes wait to be sent; 'drained' or 'failed' follows then. */
+/* Returns whether bytes wait to be sent; 'drained' or 'failed' follows then. */
 bool mu_tls_stream_is_busy(const struct mu_tls_stream *stream);
 
-/* Tells whether the peer has yet to accept the TCP connection. */
+/* Returns whether the peer has yet to accept the TCP connection. */
 bool mu_tls_stream_is_connecting(const struct mu_tls_stream *stream);
 
-/* Tells whether the stream has had no sign of the peer for 'duration_ms', not even one that the
+/* Returns whether the stream has had no sign of the peer for 'duration_ms', not even one that the
  * loop has yet to report. A stream that has failed is not quiet. */
 bool mu_tls_stream_is_quiet(const struct mu_tls_stream *stream, int64_t duration_ms);
 

@@ -16,7 +16,7 @@ struct mu_watchdog_device_info {
 
 bool mu_watchdog_device_identify(int fd, struct mu_watchdog_device_info *ret_info);
 
-/* Tells whether the driver reports that the watchdog ended the previous boot. */
+/* Returns whether the driver reports that the watchdog ended the previous boot. */
 bool mu_watchdog_device_has_fired(int fd);
 
 /* Returns the timeout in seconds, or a negative errno. */

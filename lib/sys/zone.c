@@ -17,7 +17,7 @@ enum {
     PATH_SIZE = 256,
 };
 
-/* 0, which is UTC, for times that the C library cannot tell. */
+/* 0, which is UTC, for times that the C library cannot convert. */
 static int32_t
 offset_at(int64_t at_s)
 {
@@ -54,7 +54,7 @@ mu_zone_read_local(int64_t wall_ms, struct mu_zone *zone)
     int64_t at_s;
 
     *zone = (struct mu_zone){0};
-    tzset(); /* The zone may have been set anew. */
+    tzset(); /* The time zone might have changed. */
     (void)gmtime_r(&now, &date);
     date = (struct tm){.tm_year = date.tm_year - 1, .tm_mday = 1};
     at_s = (int64_t)timegm(&date);

@@ -11,7 +11,7 @@
 
 #include "model/config.h"
 
-/* Tells whether an audit compares how many instances of resource 'index' run. That holds for a
+/* Returns whether an audit compares how many instances of resource 'index' run. That holds for a
  * primitive that a user has configured, unless it is a fence device or a connection, and for a
  * bundle without a primitive. */
 bool mu_audit_bundle_is_service(const struct mu_config *config, uint32_t index);

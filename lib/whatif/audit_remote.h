@@ -2,7 +2,7 @@
 #ifndef MU_WHATIF_AUDIT_REMOTE_H
 #define MU_WHATIF_AUDIT_REMOTE_H
 
-/* Audit remote: the failure of which remote nodes does an audit simulate?
+/* Audit remote: selects the remote nodes whose failure an audit simulates.
  *
  * Each simulated failure costs a plan, so a large cluster gets a sample: the nodes most likely to
  * be weak points come first. Those are nodes that nothing can fence, then nodes with a resource
@@ -33,7 +33,7 @@ struct mu_audit_remotes mu_audit_remote_choose(struct mu_arena *arena,
                                                const struct mu_snapshot *snapshot,
                                                const struct mu_leases *leases);
 
-/* Tells whether 'node' is a member or a remote node with a machine of its own. */
+/* Returns whether 'node' is a member or a remote node with a machine of its own. */
 bool mu_audit_remote_is_machine(const struct mu_snapshot *snapshot, uint32_t node);
 
 #endif /* MU_WHATIF_AUDIT_REMOTE_H */

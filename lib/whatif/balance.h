@@ -83,7 +83,7 @@ const char *mu_balance_mode_name(enum mu_balance_mode mode);
  * may be null. */
 int32_t mu_balance_percent(const struct mu_load *load, enum mu_balance_metric metric);
 
-/* Tells whether the node 'index' of the status is that of a bundle's replica. */
+/* Returns whether the node 'index' of the status is that of a bundle's replica. */
 bool mu_balance_is_bundle_node(const struct mu_snapshot *snapshot, uint32_t index);
 
 /* Decides, on 'arena'. The result borrows from 'input'. */

@@ -7,7 +7,7 @@
 
 enum {
     DAY_MOVES_MAX = 24, /* Automatic moves within MU_BALANCE_DAY_HOLDS. */
-    REVIEW_HOLDS = 3,   /* Later, the load says nothing about a move any more. */
+    REVIEW_HOLDS = 3,   /* Later, the load proves nothing about a move any more. */
 };
 
 const char *

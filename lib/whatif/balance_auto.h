@@ -2,10 +2,10 @@
 #ifndef MU_WHATIF_BALANCE_AUTO_H
 #define MU_WHATIF_BALANCE_AUTO_H
 
-/* Balance auto: what a daemon does about load by itself, as the property "balance" says.
+/* Balance auto: what a daemon does about load by itself, according to the property "balance".
  *
- * Invariants: at most one move at a time. The result of a move is reviewed before the next
- * move, and balancing pauses if the move brought less than half of the expected gain. */
+ * Invariants: at most one move at a time. The result of a move is reviewed before the next move,
+ * and balancing pauses if the move brought less than half of the expected gain. */
 
 #include "whatif/balance.h"
 

@@ -20,7 +20,7 @@ struct mu_balance_record {
     bool is_automatic;
 };
 
-/* What the revision log says about earlier moves. */
+/* Earlier moves, from the revision log. */
 struct mu_balance_history {
     struct mu_balance_record *items; /* Newest first. */
     uint32_t count;

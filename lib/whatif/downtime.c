@@ -260,8 +260,8 @@ service_get(struct estimate *estimate, bool is_promotion, const char *name,
     return service;
 }
 
-/* The promoted role is looked at for all instances together: what is lost on
- * one node and taken up on another was away in between. */
+/* The promoted role is one service across all instances: it is down between its loss on one node
+ * and the promotion on another. */
 static const char *
 name_of(const struct estimate *estimate, bool is_promotion,
         const char *resource, const char *instance)
@@ -482,7 +482,7 @@ mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return downtimes;
 }
 
-/* Returns a span of time for people: "85 ms", "2.3 s", "4 min 10 s". */
+/* Returns a human-readable duration: "85 ms", "2.3 s", "4 min 10 s". */
 static const char *
 downtime_span(struct mu_arena *arena, int64_t span_ms)
 {

@@ -2,16 +2,15 @@
 #ifndef MU_WHATIF_DOWNTIME_H
 #define MU_WHATIF_DOWNTIME_H
 
-/* Downtime: what does each service lose while a plan is carried out, and for
- * how long?
+/* Downtime: estimates how a plan interrupts each service, and for how long.
  *
- * Walks the order of the plan with the time that each operation took when it
- * was last seen to succeed. An operation that was never seen counts with its
- * timeout, and the answer names it. A fencing by lease counts with the lease's
- * wait. It does not know limits of parallel work, nor how long a failure goes unnoticed.
+ * Walks the order of the plan with the time that each operation took when it was last seen to
+ * succeed. An operation that was never seen counts with its timeout, and the answer names it. A
+ * fencing by lease counts with the lease's wait. It does not know limits of parallel work, nor how
+ * long a failure goes unnoticed.
  *
- * Invariant: times count from the beginning of the plan; services come in the
- * order of their names. */
+ * Invariant: times count from the beginning of the plan; services come in the order of their
+ * names. */
 
 #include "model/snapshot.h"
 #include "sched/plan.h"

@@ -15,7 +15,7 @@ struct mu_fenceable {
     bool is_every_device_broken;
 };
 
-/* Tells whether a device, the lease, or a level of the topology can fence 'node'. */
+/* Returns whether a device, the lease, or a level of the topology can fence 'node'. */
 bool mu_fenceable_test(const struct mu_fenceable *means, uint32_t node, struct mu_arena *arena);
 
 /* Returns why 'node' cannot be fenced, or null if it can. 'device_fault' is null, or why its

@@ -207,7 +207,7 @@ sbd_check(const struct mu_machine *machine, const struct mu_machine *first,
     }
 }
 
-/* Tells whether the node's own guard is to be armed. */
+/* Returns whether the node's own guard is to be armed. */
 static bool
 is_guarded(const struct mu_leases *leases, const char *name)
 {

@@ -143,8 +143,8 @@ mu_inject_node_standby(struct mu_arena *arena,
     return next;
 }
 
-/* The recurring monitor noticed; where there is none, the start counts as what
- * went wrong. Returns that operation, which is the newest now. */
+/* Fails the recurring monitor, or the start if there is none. Returns that operation, which is now
+ * the newest. */
 static const struct mu_status_op *
 failure_add(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             struct mu_status_resource *resource)
@@ -249,13 +249,13 @@ mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return next;
 }
 
-/* What is to be forgotten. */
+/* The scope of a cleanup. */
 struct cleanup {
     const struct mu_config *config;
     uint32_t resource; /* Index, or MU_CONFIG_NONE: everything. */
 };
 
-/* Tells whether a history id is about the resource. */
+/* Returns whether a history id is about the resource. */
 static bool
 matches_resource(const struct cleanup *cleanup, const char *id, size_t length)
 {

@@ -2,12 +2,11 @@
 #ifndef MU_WHATIF_INJECT_H
 #define MU_WHATIF_INJECT_H
 
-/* Inject: applies a simulated event to a snapshot.
+/* Inject: applies a simulated event to a snapshot, for what-if analysis.
  *
- * For questions that begin with "what if". Each function returns a snapshot on
- * 'arena' that borrows what did not change; the one given is left alone. What
- * follows is for the scheduler to say (sched.h): its plan can happen as well.
- * Quorum is the caller's business: it knows how votes are counted. */
+ * Each function returns a new snapshot on 'arena' that borrows the unchanged parts; the input is
+ * not modified. The scheduler (sched.h) computes the consequences, and its plan can be injected
+ * too. The caller updates quorum. */
 
 #include "sched/inject_plan.h"
 
@@ -40,7 +39,7 @@ struct mu_snapshot *mu_inject_attribute(struct mu_arena *arena,
                                         uint32_t node, const char *name,
                                         const char *value);
 
-/* Node 'node' is known to be down: somebody said so. */
+/* A user has confirmed that 'node' is down. */
 struct mu_snapshot *mu_inject_node_down(struct mu_arena *arena,
                                         const struct mu_snapshot *snapshot,
                                         uint32_t node);
@@ -51,16 +50,15 @@ const struct mu_snapshot *mu_inject_node_mark(struct mu_arena *arena,
                                               const char *const *nodes, uint32_t count,
                                               const char *mark);
 
-/* The histories with failures (all of them if 'is_all') and the fail counts of
- * the resource at index 'resource' (MU_CONFIG_NONE: of all) were forgotten on
- * 'node'. */
+/* The histories with failures (all of them if 'is_all') and the fail counts of the resource at
+ * index 'resource' (MU_CONFIG_NONE: of all) were cleared on 'node'. */
 struct mu_snapshot *mu_inject_cleanup(struct mu_arena *arena,
                                         const struct mu_snapshot *snapshot,
                                         uint32_t node, uint32_t resource,
                                         bool is_all);
 
-/* Ticket 'id' was treated as 'verb' says: grant, revoke, standby or activate.
- * Null for any other word. */
+/* Applies 'verb' to ticket 'id': grant, revoke, standby or activate. Returns null for any other
+ * value. */
 struct mu_snapshot *mu_inject_ticket(struct mu_arena *arena,
                                      const struct mu_snapshot *snapshot,
                                      const char *id, const char *verb);

@@ -83,7 +83,7 @@ disks_add(struct mu_leases *leases, struct mu_arena *arena)
     }
 }
 
-/* Tells whether sbd has the disks, so that nothing is known about them. */
+/* Returns whether sbd has the disks, so that nothing is known about them. */
 static bool
 has_sbd(const struct mu_leases *leases)
 {

@@ -4,11 +4,12 @@
 
 /* Leases: which nodes keep their lease, and whose expiry can be proven.
  *
- * Applies the arithmetic of guard/terms.h to the nodes of a snapshot and to what their guards
- * have reported (model/lease.h). To ask what a loss would do, inject it into the snapshot first.
+ * Applies the arithmetic of guard/terms.h to the nodes of a snapshot and to what their guards have
+ * reported (model/lease.h). To ask what a loss would do, inject it into the snapshot first.
  *
  * Invariant: a voter counts only if its node is not lost and no guard concerned misses it. The
- * guard of a node that has left the cluster counts for as long as the others hear it. */
+ * guard of a node that has left the cluster counts for as long as the others receive its
+ * packets. */
 
 #include "guard/absence.h"
 #include "guard/terms.h"
@@ -63,14 +64,14 @@ struct mu_leases *mu_leases_make(struct mu_arena *arena, const struct mu_snapsho
 struct mu_leases *mu_leases_follow(struct mu_arena *arena, const struct mu_leases *before,
                                    const struct mu_snapshot *after);
 
-/* Tells whether the voters and disks that are left would grant the lease of 'node'. */
+/* Returns whether the voters and disks that are left would grant the lease of 'node'. */
 bool mu_leases_is_granted(const struct mu_leases *leases, uint32_t node);
 
 /* Returns why the other members could not fence 'node' by its lease, or null if they could. */
 const char *mu_leases_explain(const struct mu_leases *leases, uint32_t node,
                               struct mu_arena *arena);
 
-/* Tells whether all other voting nodes are known to be down. Nothing can fence such a node, so
+/* Returns whether all other voting nodes are known to be down. Nothing can fence such a node, so
  * it is disarmed on purpose. */
 bool mu_leases_is_last_voter(const struct mu_leases *leases, uint32_t node);
 

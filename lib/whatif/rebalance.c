@@ -19,7 +19,7 @@ is_node_available(const struct mu_plan *plan, uint32_t node)
            !one->is_in_maintenance;
 }
 
-/* Where the instance shall be, or NONE. */
+/* Returns the instance's target node, or NONE. */
 static uint32_t
 next_of(const struct mu_plan *plan, const struct mu_plan_placement *place)
 {
@@ -37,8 +37,7 @@ next_of(const struct mu_plan *plan, const struct mu_plan_placement *place)
     return next;
 }
 
-/* How sticky it has to be to stay on 'from', or 0 when that does not help: it
- * must leave, or shall be on the other node at any price. */
+/* Returns the stickiness that would keep it on 'from', or 0 if the move is mandatory. */
 static int32_t
 stickiness_of(const struct mu_why *why, uint32_t instance, uint32_t from,
               uint32_t to)

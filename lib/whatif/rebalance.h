@@ -4,11 +4,11 @@
 
 /* Rebalance: finds the healthy resources that a plan moves although they could stay.
  *
- * Where nothing holds a service on its node, any change of the cluster may give
- * it another one, only so that all nodes run as many. That costs a stop and a
- * start. Stickiness prevents it, and the scores say how much of it.
+ * Where nothing holds a service on its node, any change of the cluster may give it another one,
+ * only so that all nodes run as many. That costs a stop and a start. Stickiness prevents it, and
+ * the scores show how much is needed.
  *
- * It does not know why the plan was made: the caller lets something happen. */
+ * It does not know why the plan was made: the caller injects the event. */
 
 #include "model/snapshot.h"
 #include "sched/plan.h"
@@ -19,7 +19,7 @@ struct mu_rebalance {
     uint32_t from;
     uint32_t to;
     int32_t stickiness; /* With a resource-stickiness of so much it stays. */
-    const char *cost;   /* For people: "web: down for 2.3 s (n1 to n2)". */
+    const char *cost;   /* Human-readable: "web: down for 2.3 s (n1 to n2)". */
 };
 
 struct mu_rebalances {
@@ -34,7 +34,7 @@ struct mu_rebalances mu_rebalance_list(struct mu_arena *arena,
                                    const struct mu_snapshot *snapshot,
                                    const struct mu_plan *plan);
 
-/* Returns the services for people: "db, web and 3 more". */
+/* Returns a human-readable list of the services: "db, web and 3 more". */
 const char *mu_rebalance_names(struct mu_arena *arena,
                                const struct mu_rebalances *rebalances);
 

@@ -11,7 +11,7 @@
 
 #include "model/lease.h"
 
-/* Tells whether the nodes can form two equal halves. Two nodes have rules of their own. */
+/* Returns whether the nodes can form two equal halves. Two nodes have rules of their own. */
 bool mu_rooms_is_even(uint32_t nodes_count);
 
 /* Returns what is missing, as a list of noun phrases on 'arena'; or null. */

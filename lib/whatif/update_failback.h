@@ -11,7 +11,7 @@
 #include "whatif/update_plan.h"
 #include "whatif/update_replica.h"
 
-/* Tells whether 'primitive' is a service that moves to another node when its node is drained. */
+/* Returns whether 'primitive' is a service that moves to another node when its node is drained. */
 bool mu_update_failback_is_movable(const struct mu_config *config, uint32_t primitive);
 
 /* Returns those of the services on 'node' that would return to it. */

@@ -110,7 +110,7 @@ instances_count(const struct mu_config *config, const struct mu_update_forecast_
     return count;
 }
 
-/* Tells whether some instance provides 'service' throughout the newest plan. */
+/* Returns whether some instance provides 'service' throughout the newest plan. */
 static bool
 is_uninterrupted(const struct simulation *simulation,
                  const struct mu_update_forecast_service *service)

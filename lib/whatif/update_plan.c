@@ -165,7 +165,7 @@ detours_weigh(const struct planning *planning, const struct candidate *candidate
     return weight;
 }
 
-/* Tells whether candidate 'index' exists and may go as early as the first. */
+/* Returns whether candidate 'index' exists and may go as early as the first. */
 static bool
 has_same_rank(const struct planning *planning, uint32_t index)
 {
@@ -307,7 +307,7 @@ vote_obstacle(const struct planning *planning, const struct mu_snapshot *drained
                                             member->name, resets.text);
 }
 
-/* Tells whether 'plan' leaves a clone of several instances without a promoted one. */
+/* Returns whether 'plan' leaves a clone of several instances without a promoted one. */
 static bool
 loses_primary(const struct mu_plan *plan, uint32_t primitive)
 {
@@ -541,7 +541,7 @@ mu_update_plan_next(struct mu_arena *arena, const struct mu_update_plan_input *i
     return step;
 }
 
-/* Tells whether an administrator has removed or stopped 'primitive'. */
+/* Returns whether an administrator has removed or stopped 'primitive'. */
 static bool
 is_removed_or_disabled(const struct mu_plan *plan, uint32_t primitive)
 {

@@ -17,7 +17,7 @@ struct mu_update_replicas {
     const struct mu_plan *plan; /* For 'snapshot'; MU_SCHED_STATE is enough. */
 };
 
-/* Tells whether 'place' is a replica, promoted or not. */
+/* Returns whether 'place' is a replica, promoted or not. */
 bool mu_update_replica_is_replica(const struct mu_update_replicas *replicas,
                             const struct mu_plan_placement *place);
 
@@ -36,11 +36,11 @@ const char *mu_update_replica_lag(const struct mu_update_replicas *replicas,
 const char *mu_update_replica_describe_lag(const struct mu_update_replicas *now,
                                            const struct mu_plan_placement *place);
 
-/* Tells whether a replica's clone should have a promoted instance and has none. */
+/* Returns whether a replica's clone should have a promoted instance and has none. */
 bool mu_update_replica_lacks_primary(const struct mu_update_replicas *replicas,
                                      const struct mu_plan_placement *place);
 
-/* Tells whether a replica is a standby that its agent is about to make the synchronous one. */
+/* Returns whether a replica is a standby that its agent is about to make the synchronous one. */
 bool mu_update_replica_awaits_sync(const struct mu_update_replicas *replicas,
                                    const struct mu_plan_placement *place);
 

@@ -20,7 +20,7 @@ mu_verdict_present_fault(struct mu_arena *arena,
         return "the fencing of remote nodes is paused";
     }
     for (uint32_t i = 0; i < plan->nodes_count; i++) {
-        /* A remote node of which a file says nothing is only to be connected. */
+        /* A remote node without a state in the file is only to be connected. */
         if (plan->nodes_before[i].is_unclean &&
             !(snapshot->status->nodes[i].is_remote &&
               plan->nodes_before[i].unclean_kind == MU_UNCLEAN_UNSEEN &&

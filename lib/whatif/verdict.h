@@ -2,13 +2,12 @@
 #ifndef MU_WHATIF_VERDICT_H
 #define MU_WHATIF_VERDICT_H
 
-/* Verdict: how many node failures does the cluster tolerate?
+/* Verdict: computes how many node failures the cluster tolerates.
  *
- * A failure is a crash. It is tolerated if the other nodes keep quorum, can
- * fence the node, can write their state, and recover every service. A cluster
- * with a wanted service that is already down, blocked or active twice, or with
- * an unclean node, tolerates none. With fencing off a crash is tolerated, and
- * the text warns of a network split.
+ * A failure is a crash. It is tolerated if the other nodes keep quorum, can fence the node, can
+ * write their state, and recover every service. A cluster with a wanted service that is already
+ * down, blocked or active twice, or with an unclean node, tolerates none. With fencing off a crash
+ * is tolerated, and the text warns of a network split.
  *
  * Invariant: the number is never too high. */
 

@@ -2,10 +2,10 @@
 #ifndef MU_WHATIF_WANTED_H
 #define MU_WHATIF_WANTED_H
 
-/* Wanted: which services does the administrator expect to run?
+/* Wanted: lists the services that the administrator expects to run.
  *
- * All primitives but fence devices, except those that are down on purpose:
- * disabled, unmanaged, without their ticket, or dependent on such a one. */
+ * All primitives but fence devices, except those that are down on purpose: disabled, unmanaged,
+ * without their ticket, or dependent on such a one. */
 
 #include "model/snapshot.h"
 #include "sched/plan.h"

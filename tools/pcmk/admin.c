@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crmadmin: does a node answer, and who coordinates? */
+/* crmadmin: queries a node's daemon and the coordinator. */
 
 #include <getopt.h>
 #include <signal.h>
@@ -27,7 +27,7 @@ on_timeout(int signal_number)
     _exit(MU_PCMK_TIMEOUT);
 }
 
-/* Ends this program after 'text'. False when that is no time. */
+/* Exits after the duration 'text'. Returns false if it is invalid. */
 static bool
 timeout_set(const char *text)
 {
@@ -45,7 +45,7 @@ timeout_set(const char *text)
 
 struct call {
     int command;          /* Its letter. */
-    const char *argument; /* Of the command, or null. */
+    const char *argument; /* The argument of the command, or null. */
     bool is_quiet;
     bool is_bash;
 };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which agents does this machine have? One word a line, as crm_resource prints
- * them, or as XML. */
+/* Lists the installed agents, one per line as crm_resource does, or as XML. */
 
 #include <errno.h>
 #include <stdio.h>
@@ -129,8 +128,7 @@ mu_pcmk_agents_providers(struct mu_tool *tool, const char *type,
     return MU_PCMK_OK;
 }
 
-/* Units and scripts say nothing of themselves: what every one of them can do.
- * Null when there is none of that name. */
+/* Generates generic metadata for a unit or script. Returns null if it does not exist. */
 static const char *
 plain_describe(struct mu_tool *tool, const struct mu_agents_name *name)
 {
@@ -165,8 +163,8 @@ plain_describe(struct mu_tool *tool, const struct mu_agents_name *name)
         text.data, name->class_name, text.data, name->class_name, text.data);
 }
 
-/* What a fence agent says, as a device of a cluster has it: the cluster names
- * the action and the node, and starts and stops it. */
+/* Adapts a fence agent's metadata to a cluster device: the cluster supplies the action and the
+ * target, and starts and stops the device. */
 static const char *
 device_describe(struct mu_tool *tool, const char *xml, size_t size)
 {
@@ -232,8 +230,7 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
     return MU_PCMK_OK;
 }
 
-/* What the cluster adds for an agent that wants to know which node to switch.
- */
+/* Returns the target parameter that the cluster adds for an agent that needs it. */
 static const char *
 plug_of(struct mu_tool *tool, const char *agent, const char *options)
 {

@@ -619,7 +619,7 @@ mu_pcmk_attribute_master(struct mu_tool *tool, int argc, char **argv)
     return run(call, !call.type && is_on_remote_node(tool) ? "reboot" : "forever");
 }
 
-/* Tells whether the node has a permanent standby attribute. */
+/* Returns whether the node has a permanent standby attribute. */
 static bool
 is_standby_permanent(struct call *call)
 {

@@ -189,7 +189,7 @@ live_change(struct mu_cib_edit *edit, void *context)
     int error =
         mu_cib_request_apply(&edit->tool->arena, edit->doc, live->request);
 
-    /* The cluster writes the attributes of <cib>, whatever the request says. */
+    /* The cluster writes the attributes of <cib>, regardless of the request. */
     after = mu_doc_first(mu_doc_root(edit->doc));
     if (!error && (!mu_doc_is(after, "configuration") || mu_doc_next(after))) {
         error = -ENXIO;

@@ -20,7 +20,7 @@ void mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top);
 const char *mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
                                const char *feature_set);
 
-/* Tells whether 'doc' has the digest that 'patch' expects, if it expects one.
+/* Returns whether 'doc' has the digest that 'patch' expects, if it expects one.
  */
 bool mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc,
                              const struct mu_doc *patch);

@@ -142,7 +142,7 @@ status_delete(struct mu_tool *tool, const struct mu_cib_request *request,
     return is_status;
 }
 
-/* Goes on as somebody else: the cluster knows who asks, and what they may. */
+/* Switches to another user, whose permissions the cluster then applies. */
 static int
 user_become(const char *name)
 {

@@ -116,7 +116,7 @@ resource_write(const struct mu_classic_writer *writer, uint32_t node,
     (void)mu_classic_page_close(writer->page);
 }
 
-/* Tells whether --resource admits the history of an item. */
+/* Returns whether --resource admits the history of an item. */
 static bool
 is_resource_selected(const struct mu_classic_writer *writer,
           const struct mu_tree_item *item)
@@ -169,8 +169,8 @@ mu_classic_history_write(const struct mu_classic_writer *writer)
     (void)mu_classic_page_close(writer->page);
 }
 
-/* A span of time in the peer's form: 25ms, 15.023s, 1m35.134s, 60s, 2h. A
- * whole unit is still said in the smaller one. */
+/* Formats a duration as Pacemaker does: 25ms, 15.023s, 1m35.134s, 60s, 2h. A whole unit is still
+ * printed in the smaller one. */
 static const char *
 duration_text(struct mu_arena *arena, int64_t ms)
 {

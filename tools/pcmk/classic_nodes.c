@@ -111,7 +111,7 @@ line_write(const struct mu_classic_writer *writer, uint32_t node)
     (void)mu_classic_page_close(writer->page);
 }
 
-/* Tells whether a node only appears in a list of nodes in the same state. */
+/* Returns whether a node only appears in a list of nodes in the same state. */
 static bool
 is_listed_briefly(const struct mu_classic_writer *writer, uint32_t node)
 {

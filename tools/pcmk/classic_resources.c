@@ -107,7 +107,7 @@ healthy_node(const struct mu_classic *classic,
                : place;
 }
 
-/* Tells whether an instance is written out, and not only counted under its
+/* Returns whether an instance is written out, and not only counted under its
  * role. */
 static bool
 is_listed_separately(const struct mu_classic_writer *writer,
@@ -398,7 +398,7 @@ item_write(const struct mu_classic_writer *writer,
     }
 }
 
-/* Tells whether a top-level resource belongs in the list, --resource aside. */
+/* Returns whether a top-level resource belongs in the list, --resource aside. */
 static bool
 is_listed(const struct mu_classic_writer *writer,
           const struct mu_tree_item *item)

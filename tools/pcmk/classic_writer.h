@@ -31,25 +31,25 @@ mu_classic_filter_init(const struct mu_classic *classic,
 bool mu_classic_filter_has_node(const struct mu_classic_writer *writer,
                                 uint32_t node);
 
-/* Tells whether --resource admits the id. */
+/* Returns whether --resource admits the id. */
 bool mu_classic_filter_has_id(const struct mu_classic_writer *writer,
                               const char *id);
 
-/* Tells whether --resource names the item, with or without its instance number.
+/* Returns whether --resource names the item, with or without its instance number.
  */
 bool mu_classic_filter_names(const struct mu_classic_writer *writer,
                              const struct mu_tree_item *item);
 
-/* Tells whether --resource names the item or anything in it. */
+/* Returns whether --resource names the item or anything in it. */
 bool mu_classic_filter_is_within(const struct mu_classic_writer *writer,
                                  const struct mu_tree_item *item);
 
-/* Tells whether --resource admits the item, counting its outermost parent too.
+/* Returns whether --resource admits the item, counting its outermost parent too.
  */
 bool mu_classic_filter_is_related(const struct mu_classic_writer *writer,
                                   const struct mu_tree_item *item);
 
-/* Tells whether the item is active, and only on nodes that --node excludes. */
+/* Returns whether the item is active, and only on nodes that --node excludes. */
 bool mu_classic_filter_is_elsewhere(const struct mu_classic_writer *writer,
                                     const struct mu_tree_item *item);
 

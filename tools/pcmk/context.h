@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_PCMK_CONTEXT_H
 #define MU_TOOLS_PCMK_CONTEXT_H
 
-/* Pcmk look: the state that one command of crm_resource works on, and the
+/* Pcmk context: the state that one command of crm_resource works on, and the
  * lookups and forms of output that the commands share.
  *
  * A command prints its answer and returns an exit code of Pacemaker. If it
@@ -99,7 +99,7 @@ struct mu_pcmk_nodes {
 struct mu_pcmk_nodes mu_pcmk_context_active_nodes(const struct mu_pcmk_context *ctx,
                                          const struct mu_tree_item *item);
 
-/* Tells whether it is active on 'node'; MU_CONFIG_NONE means on any. */
+/* Returns whether it is active on 'node'; MU_CONFIG_NONE means on any. */
 bool mu_pcmk_is_active_on(const struct mu_tree_item *item, uint32_t node);
 
 /* Returns the context for the values of the configured resource 'index' on
@@ -120,7 +120,7 @@ void mu_pcmk_context_info(const struct mu_pcmk_context *ctx, const char *format,
 /* A titled list whose items are printed in the form that the options select. */
 struct mu_pcmk_list {
     const char *title;
-    const char *label; /* Of each item, or null. */
+    const char *label; /* The label of each item, or null. */
     unsigned depth;    /* Lists around it, for --text-fancy. */
     MU_VEC(const char *) items;
 };

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* pacemaker-{based,controld,schedulerd,fenced} metadata: which options does a
- * cluster have? Shells ask this before they set one. Nothing runs under these
- * names. Newer shells ask --list-options instead. */
+/* pacemaker-{based,controld,schedulerd,fenced} metadata: lists the cluster options. Shells ask this
+ * before they set one. Nothing runs under these names. Newer shells ask --list-options instead. */
 #include "config.h"
 
 #include "tools/pcmk/daemon.h"
@@ -15,7 +14,7 @@
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 
-/* Whom tools ask for an option: the names of 2.1, blanks around each. */
+/* The options of each daemon in Pacemaker 2.1, with spaces around each name. */
 static const char based_names[] = " enable-acl cluster-ipc-limit ";
 static const char controld_names[] =
     " dc-version cluster-infrastructure cluster-name dc-deadtime "
@@ -23,7 +22,7 @@ static const char controld_names[] =
     "election-timeout shutdown-escalation join-integration-timeout "
     "join-finalization-timeout transition-delay stonith-watchdog-timeout "
     "stonith-max-attempts no-quorum-policy shutdown-lock ";
-/* What the cluster writes for itself, and what only old configurations have. */
+/* Internal and obsolete options. */
 static const char unlisted_names[] =
     " crmd-finalization-timeout crmd-integration-timeout "
     "default-action-timeout default-migration-threshold "
@@ -106,7 +105,7 @@ type_of(const struct mu_option *option)
 /* Metadata in the making. */
 struct listing {
     struct mu_text_buffer text;
-    unsigned depth; /* Of <resource-agent>. */
+    unsigned depth; /* The depth of <resource-agent>. */
     bool is_xml;
     bool has_all_names; /* --list-options: old and new names, with flags. */
 };

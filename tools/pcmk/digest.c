@@ -28,7 +28,7 @@ sets_parameters(const struct mu_status_op *op)
            mu_names_is_among(op->key.name, "monitor start promote migrate_from");
 }
 
-/* Tells whether 'op', which is newer, describes the parameters at least as well
+/* Returns whether 'op', which is newer, describes the parameters at least as well
  * as 'best'. */
 static bool
 is_preferred_op(const struct mu_status_op *op, const struct mu_status_op *best)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_error: what does an exit code, or a code of the library, mean? */
+/* crm_error: describes an exit code or a library error code. */
 
 #include <errno.h>
 #include <limits.h>

@@ -187,7 +187,7 @@ is_ready(const struct execution *execution, const struct mu_action *action)
            action->kind == MU_ACTION_PSEUDO;
 }
 
-/* What was in flight on a running cluster ends with the plan. */
+/* The pending operations of a live cluster finish with the plan. */
 static void
 pending_ops_remove(struct mu_doc *doc)
 {

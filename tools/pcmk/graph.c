@@ -60,7 +60,7 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
     return one;
 }
 
-/* What the agent is told besides its parameters. */
+/* Adds the meta attributes that are passed to the agent. */
 static void
 meta_attributes_add(struct mu_arena *arena, struct mu_doc_element *parent,
          const struct mu_action *action)

@@ -139,7 +139,7 @@ named_find(struct mu_doc_element *parent, const char *tag, const char *node)
     return one;
 }
 
-/* Tells whether a resource defines the node 'name', which then needs no entry. */
+/* Returns whether a resource defines the node 'name', which then needs no entry. */
 static bool
 is_implied(const struct mu_pcmk_simulation *simulation, const char *name)
 {

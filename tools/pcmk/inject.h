@@ -4,8 +4,8 @@
 
 /* Pcmk inject: simulated events and actions, recorded in a CIB.
  *
- * The elements, their order and the version counters are those that Pacemaker's
- * crm_simulate leaves, because people use it to create a status section. */
+ * The elements, their order and the version counters are those that Pacemaker's crm_simulate
+ * leaves, because it is used to create a status section. */
 
 #include "doc/doc.h"
 #include "sched/plan.h"

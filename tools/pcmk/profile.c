@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_simulate --profile: how long does the planner take for the situations in
- * a folder? */
+/* crm_simulate --profile: times the scheduler for the CIB files in a directory. */
 
 #include <dirent.h>
 #include <stdio.h>

@@ -26,7 +26,7 @@ request_send(struct mu_pcmk_context *ctx, const char *request,
                          NULL}));
 }
 
-/* Tells whether the history on 'node' is that of 'item'. */
+/* Returns whether the history on 'node' is that of 'item'. */
 static bool
 is_known_on(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
             uint32_t node)

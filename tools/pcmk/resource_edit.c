@@ -90,7 +90,7 @@ has_pair(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     return pair_find(change, item, selector, &pair) == MU_PCMK_OK;
 }
 
-/* Tells the user if the name occurs more than once around 'item'. */
+/* Warns the user if the name occurs more than once around 'item'. */
 static void
 ambiguity_report(struct mu_pcmk_change *change, const struct mu_tree_item *item,
                  const struct selector *selector)

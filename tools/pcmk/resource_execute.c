@@ -18,9 +18,9 @@
 
 enum { AGENT_MS = 20000, OUTPUT_SIZE_MAX = 1 << 20 };
 
-/* What an agent is to do, and what came of it. */
+/* An agent call and its result. */
 struct work {
-    const char *name;     /* Of the option: force-check, validate. */
+    const char *name;     /* The name of the option: force-check, validate. */
     const char *resource; /* Null: the agent is named by options. */
     const char *node;     /* This one, or "". */
     const char *class_name;

@@ -113,7 +113,7 @@ location_put(struct mu_pcmk_change *change, const struct placement *placement,
     return mu_pcmk_change_step(change);
 }
 
-/* Tells whether a constraint names 'node', by itself or in a rule. */
+/* Returns whether a constraint names 'node', by itself or in a rule. */
 static bool
 names_node(const struct mu_doc_element *location, const char *node)
 {
@@ -388,7 +388,7 @@ mu_pcmk_move_run(struct mu_pcmk_context *ctx)
     return placement_run(ctx, &placement);
 }
 
-/* Tells whether a move or ban has ended, and is among those of the call. */
+/* Returns whether a move or ban has ended, and is among those of the call. */
 static bool
 is_expired(const struct mu_pcmk_context *ctx,
            const struct mu_doc_element *location)

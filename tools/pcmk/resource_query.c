@@ -200,7 +200,7 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
     return whole;
 }
 
-/* What is not configured has the attributes of its history, if any. */
+/* An orphan has the attributes of its history, if any. */
 static const struct mu_doc_element *
 orphan_make(struct mu_pcmk_context *ctx)
 {

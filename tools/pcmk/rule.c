@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_rule: is a rule of the configuration in effect at a point in time? */
+/* crm_rule: checks whether a rule is in effect at a given time. */
 
 #include <string.h>
 

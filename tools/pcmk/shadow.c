@@ -47,7 +47,7 @@ const struct option mu_pcmk_shadow_options[] = {
 struct call {
     int what; /* The letter of the command; 0: none. */
     const char *name;
-    const char *path; /* Of the copy. */
+    const char *path; /* The path of the copy. */
     const char *prompt;
     const char *schema;
     bool is_forced;
@@ -80,7 +80,7 @@ fail(int code, const char *format, ...)
     return code;
 }
 
-/* Starts a shell that works on the copy, or says how to use it. */
+/* Starts a shell that works on the copy, or prints how to use it. */
 static int
 shell_start(const struct call *call)
 {

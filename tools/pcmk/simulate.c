@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* crm_simulate: what would the cluster do now, or after something has happened?
- * In the form that agents and shells read; for people there is muster
- * simulate. */
+/* crm_simulate: shows what the cluster would do now or after injected events.
+ *
+ * The output is Pacemaker's, for agents and scripts; "muster simulate" is the human-readable
+ * form. */
 
 #include "tools/pcmk/simulate.h"
 
@@ -69,7 +70,7 @@ static const struct event {
     int value; /* Of the attribute, or an enum mu_pcmk_node_event. */
     const char *before; /* Its line, around the name. */
     const char *after;
-    const char *action;    /* Its word in XML. */
+    const char *action;    /* Its name in XML. */
     const char *attribute; /* Of a ticket; null for a node. */
 } events[] = {
     {'u', MU_PCMK_NODE_UP, "Bringing node ", " online", "Online", NULL},
@@ -97,7 +98,7 @@ struct run {
     struct mu_pcmk_simulation simulation;
 };
 
-/* Tells whether any of the options 'letters' was given. */
+/* Returns whether any of the options 'letters' was given. */
 static bool
 has_option(const struct run *run, const char *letters)
 {
@@ -138,7 +139,7 @@ xml_of(struct run *run)
     return mu_tool_span(text.data, text.length);
 }
 
-/* Says at which time the simulation runs, unless that is now. */
+/* Prints at which time the simulation runs, unless that is now. */
 static void
 time_write(struct run *run)
 {

@@ -33,8 +33,8 @@ void mu_pcmk_scores_write(const struct mu_snapshot *snapshot, const struct mu_pl
                           bool has_scores, bool has_utilization,
                           struct mu_classic_page *page);
 
-/* Plans for every situation in a folder, each so many times, and prints how
- * long that took. Returns an exit code. */
+/* Schedules each CIB file in a directory repeatedly, and prints the time taken. Returns an exit
+ * code. */
 int mu_pcmk_profile_run(struct mu_tool *tool, const char *directory,
                         int64_t repeats);
 

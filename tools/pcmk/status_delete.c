@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Strike: what scripts delete from the status, as wishes to the cluster.
+/* Status delete: translates deletions from the status section into cluster requests.
  *
- * The status is what the cluster finds. To delete a result there means that it is
- * to look again, to delete an attribute or a ticket that it is to forget it. */
+ * The cluster owns the status. Deleting an operation result requests a reprobe; deleting an
+ * attribute or a ticket clears it. */
 
 #include <stdio.h>
 #include <string.h>

@@ -86,7 +86,7 @@ source_read(struct mu_tool *tool, const struct call *call,
                : fail(MU_PCMK_ERROR, "Couldn't parse input from STDIN.", "");
 }
 
-/* What the cluster would accept, but does not do what was meant. */
+/* Prints the warnings about valid but suspicious settings. */
 static void
 remarks_print(struct mu_tool *tool, const struct mu_doc *doc,
               unsigned verbosity)

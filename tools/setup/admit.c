@@ -35,10 +35,10 @@
 
 enum {
     OPEN_MS = 30 * 60 * 1000,
-    CLOCK_POLL_MS = 60000, /* Between two looks at the clock. */
+    CLOCK_POLL_MS = 60000, /* Interval between clock checks. */
     HELLO_MS = 10000,
     JOINED_MS = 300000,
-    ATTEMPTS_MAX = 10, /* Handshakes that fail, until nobody may join. */
+    ATTEMPTS_MAX = 10, /* Failed handshakes after which admission closes. */
     PINGS = 5,
     GATHER_MS = 200, /* For the next machine of a batch. */
     LOCK_TRIES = 100,
@@ -109,8 +109,7 @@ round_trip_measure(struct mu_setup_channel *channel, uint32_t *ret_us)
     return 0;
 }
 
-/* Reads who wants to join; 'conf' is ours. Returns false with a sentence when it
- * cannot be so. */
+/* Parses a join request; 'conf' is the local one. Returns false with a message if it is invalid. */
 static bool
 candidate_read(const json_t *hello, const struct mu_ringconf *conf,
                struct mu_ringconf_node *ret_node, struct mu_errbuf *err)
@@ -166,8 +165,8 @@ is_remote_node(struct mu_tool *tool, const char *name)
     return node && mu_status_fold_is_remote(node);
 }
 
-/* Adds it to the nodelist, where it may be from an attempt that did not end.
- * '*ret_is_new' tells whether it is there because of us. */
+/* Adds the node to the nodelist, unless an interrupted attempt has left it there. Sets
+ * '*ret_is_new' if this call added it. */
 static int
 node_add(struct admit *admit, const struct mu_ringconf *conf,
          const struct mu_ringconf_node *node, uint32_t round_trip_us,
@@ -294,14 +293,14 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
             &err);
     }
     if (code_generate(admit)) {
-        admit->end_ms = 0; /* Nobody comes in by a code that was used. */
+        admit->end_ms = 0; /* A code is valid only once. */
         return;
     }
     (void)mu_setup_channel_send(channel,
                                 json_pack("{s:s}", "next", command_of(admit)));
 }
 
-/* Takes the next connection. Returns whether it has proven the code and said hello. */
+/* Takes the next connection. Returns whether it has proven the code and sent hello. */
 static bool
 candidate_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_one)
 {
@@ -381,7 +380,7 @@ lock_holder_stop(int fd)
     }
 }
 
-/* Only one may be at it; whoever was is asked to end. */
+/* Only one process may admit nodes; a previous one is asked to exit. */
 static int
 lock_take(void)
 {

@@ -41,7 +41,7 @@ struct mu_adopt {
     struct mu_adopt_side to;
     const char *retired;  /* Where the earlier state of 'to' is; or null. */
     size_t changed_count; /* Other nodes that no longer run 'from'. */
-    bool is_first;        /* This run has begun the handover. */
+    bool is_first;        /* This run has started the handover. */
     bool is_retired;      /* This run has retired the earlier state of 'to'. */
     bool is_switching;    /* This run has touched the units. */
     bool is_returning;    /* 'to' managed the cluster before the handover. */

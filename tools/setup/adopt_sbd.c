@@ -20,8 +20,8 @@
 
 enum { ASK_MS = 10000, ARM_MS = 60000, STOP_MS = 180000, PAUSE_US = 200000 };
 
-/* One of these exists if sbd goes with Pacemaker. The second says that it may have been
- * disabled here, and so outlasts a handover to Muster. */
+/* One of these exists if sbd goes with Pacemaker. The second means that it may have been disabled
+ * here, and so outlasts a handover to Muster. */
 static const char enabled_file[] = MU_HANDOVER_DIRECTORY "/sbd.enabled";
 static const char disabled_file[] = MU_HANDOVER_DIRECTORY "/sbd.disabled";
 

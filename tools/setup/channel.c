@@ -26,7 +26,7 @@ static const char salt[] = "muster cluster join";
 
 struct mu_setup_channel {
     struct mu_tls *tls;
-    char *input; /* What has come of the next message. */
+    char *input; /* The received part of the next message. */
     size_t length;
 };
 
@@ -159,8 +159,7 @@ mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message)
     return error;
 }
 
-/* Takes the first whole message out of what has come; null when there is none
- * yet. */
+/* Removes the first complete message from the input; null if there is none yet. */
 static json_t *
 message_take(struct mu_setup_channel *channel)
 {

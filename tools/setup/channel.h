@@ -4,9 +4,8 @@
 
 /* Setup channel: messages between two machines that both know a one-time code.
  *
- * See sys/tls.h, with a key that is slowly made from the code. Each side
- * proves that it knows the code before anything is said; who does not, learns
- * nothing. Messages are JSON objects. */
+ * See sys/tls.h, with a key that is slowly made from the code. Each side proves that it knows the
+ * code before any message is sent; a peer without it learns nothing. Messages are JSON objects. */
 
 #include <jansson.h>
 #include <stdint.h>
@@ -30,14 +29,14 @@ mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
 /* Returns a socket that listens at 'address', or negative errno. */
 MU_NODISCARD int mu_setup_channel_listen(const char *address);
 
-/* Talks with who is at the other end of 'fd', which is taken over. 0; -EACCES
- * when it does not know the code; -EPIPE when it says nothing of use. */
+/* Performs the handshake on 'fd', which it takes over. Returns 0, -EACCES if the peer has the wrong
+ * code, or -EPIPE if it sends nothing valid. */
 MU_NODISCARD int mu_setup_channel_accept(int fd,
                                          const struct mu_tls_key *key,
                                          struct mu_setup_channel **ret_channel);
 
-/* Connects to 'address'. 0, -EACCES when the code does not count there, or
- * another negative errno; 'err' says what to do. */
+/* Connects to 'address'. 0, -EACCES when the code is rejected, or another negative errno; 'err' has
+ * the remedy. */
 MU_NODISCARD int mu_setup_channel_connect(const char *address,
                                           const struct mu_tls_key *key,
                                           struct mu_setup_channel **ret_channel,

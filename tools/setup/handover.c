@@ -480,7 +480,7 @@ attributes_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
     return code;
 }
 
-/* The words that make a ticket what 'state' says. */
+/* Builds the command line that gives a ticket 'state'. */
 static const char *const *
 ticket_arguments(struct mu_tool *tool, const struct mu_doc_element *state)
 {

@@ -19,7 +19,7 @@
 #include "tools/common/host/adoption.h"
 #include "tools/setup/manager.h"
 
-/* Returns whether a handover has begun in 'cib'. */
+/* Returns whether a handover has started in 'cib'. */
 bool mu_handover_is_marked(const struct mu_doc *cib);
 
 /* Returns whether the mark in 'cib' still enables maintenance mode, which a user

@@ -64,8 +64,8 @@ mu_setup_addresses(struct mu_tool *tool, const char *text,
                : MU_TOOL_OK;
 }
 
-/* What is there already: nothing, an example, this very cluster, or something
- * that is not ours to touch. */
+/* Checks the existing configuration: none, an example, this cluster, or a foreign one that must not
+ * be changed. */
 static int
 existing_config_check(struct mu_tool *tool, struct init *init)
 {

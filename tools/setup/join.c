@@ -27,11 +27,11 @@ struct join {
     struct mu_ringconf_node node;
     struct mu_setup_self_fencing self_fencing;
     const char *cluster; /* Of the corosync.conf that is here, or null. */
-    json_t *package;     /* What the member hands over. */
+    json_t *package;     /* The join package from the member. */
 };
 
-/* What is there already must not be lost. Sets '*ret_is_done' when this is a
- * node of a cluster that runs. */
+/* Protects an existing configuration. Sets '*ret_is_done' if this machine is already a node of a
+ * running cluster. */
 static int
 existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done)
 {
@@ -84,7 +84,7 @@ hello_send(struct join *join)
                   "no_self_fencing", join->self_fencing.is_declined));
 }
 
-/* Says who we are and answers until the member hands the package over. */
+/* Identifies this machine, and responds until the member sends the join package. */
 static int
 package_get(struct mu_tool *tool, struct join *join)
 {
@@ -199,8 +199,7 @@ set_up(struct mu_tool *tool, struct join *join)
     return code;
 }
 
-/* Tells the member what came of it, and people what to do next. Returns an exit
- * code. */
+/* Reports the result to the member and prints the next steps. Returns an exit code. */
 static int
 finish(struct mu_tool *tool, struct join *join, int code)
 {

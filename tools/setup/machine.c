@@ -65,7 +65,7 @@ mu_setup_machine_run(const char *const *argv, bool is_quiet)
     int status = 0;
 
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-        (void)kill(child, SIGTERM); /* Whoever ends us ends it as well. */
+        (void)kill(child, SIGTERM); /* Terminate the child together with this process. */
     }
     return child < 0 ? 127 : mu_spawn_exit_status(status);
 }
@@ -162,7 +162,7 @@ mu_setup_machine_check_ours(const struct mu_setup_machine *machine,
                               conf->cluster_name, machine->name);
 }
 
-/* The interface that leads to everywhere; "" when there is none. */
+/* Returns the interface of the default route, or "". */
 static void
 main_interface(char name[IF_NAMESIZE])
 {

@@ -2,12 +2,11 @@
 #ifndef MU_TOOLS_SETUP_MACHINE_H
 #define MU_TOOLS_SETUP_MACHINE_H
 
-/* Setup machine: what a machine is given to become a node, and how it gets back
- * what it had.
+/* Setup machine: configures a machine as a node, and rolls that back.
  *
- * Corosync's configuration and key, and whether its service and ours start at
- * boot. Invariant: after mu_setup_machine_undo() files and services are as they
- * were when mu_setup_machine_inspect() looked. */
+ * Corosync's configuration and key, and whether its service and ours start at boot. Invariant:
+ * after mu_setup_machine_undo() files and services are as they were when mu_setup_machine_inspect()
+ * ran. */
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -52,7 +51,7 @@ struct mu_setup_machine {
     bool is_started; /* mu_setup_machine_start() has touched the services. */
 };
 
-/* Looks at what there is. Returns an exit code. */
+/* Records the current files and services. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_inspect(struct mu_tool *tool,
                                         struct mu_setup_machine *ret_machine);
 
@@ -60,11 +59,10 @@ MU_NODISCARD int mu_setup_machine_inspect(struct mu_tool *tool,
 MU_NODISCARD int mu_setup_machine_use_key(struct mu_setup_machine *machine,
                                           const struct mu_ringconf *conf);
 
-/* What corosync.conf says now, or null without one. */
+/* Returns the current corosync.conf, or null if there is none. */
 const char *mu_setup_machine_conf(const struct mu_setup_machine *machine);
 
-/* Says that 'conf' is of a cluster without this machine, unless it is in there.
- * Returns an exit code. */
+/* Fails with a message unless this machine is a node in 'conf'. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_check_ours(
     const struct mu_setup_machine *machine, const struct mu_ringconf *conf);
 
@@ -97,19 +95,18 @@ bool mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name);
 /* Whether the daemon here knows any service. */
 bool mu_setup_machine_has_services(struct mu_tool *tool);
 
-/* Says what is missing for a quorum device. Returns an exit code. */
+/* Reports what is missing for a quorum device. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_check_device(struct mu_tool *tool);
 
-/* Enables the services, starts them anew and waits until this machine is the
- * node 'name' of a cluster that has quorum; with a null name it does not wait.
- * Returns an exit code. */
+/* Enables the services, restarts them and waits until this machine is the node 'name' of a cluster
+ * that has quorum; with a null name it does not wait. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_start(struct mu_setup_machine *machine,
                                         const char *name);
 
 /* Puts back what was there before. */
 void mu_setup_machine_undo(struct mu_setup_machine *machine);
 
-/* Whether somebody wants this to end: after a signal everything is undone. */
+/* Returns whether a signal was received; all changes are then rolled back. */
 bool mu_setup_machine_is_interrupted(void);
 
 /* Discards an earlier signal and ignores further ones, for steps that must be

@@ -2,12 +2,10 @@
 #ifndef MU_TOOLS_SETUP_MANAGER_H
 #define MU_TOOLS_SETUP_MANAGER_H
 
-/* Setup manager: one of the two cluster managers that this machine may have,
- * Pacemaker and Muster.
+/* Setup manager: one of the two cluster managers that this machine may have, Pacemaker and Muster.
  *
- * Both are asked and told through their own programs, which have the same names
- * and options: whatever leads from one to the other leads back as well. Nothing
- * here knows in which order that happens. */
+ * Both are queried and controlled through their own programs, which have the same names and
+ * options: a handover works in both directions. The caller determines the order of the steps. */
 
 #include <stdbool.h>
 
@@ -16,10 +14,10 @@
 #include "tools/common/cli/tool.h"
 
 struct mu_setup_manager {
-    const char *name;     /* As people call it. */
+    const char *name;     /* The display name. */
     const char *service;  /* Its unit. */
-    const char *programs; /* Folder with its cibadmin and the others. */
-    const char *state;    /* Folder with the configuration that it keeps. */
+    const char *programs; /* Directory with its cibadmin and the others. */
+    const char *state;    /* Directory with the configuration that it keeps. */
     bool is_ours;         /* It is Muster. */
 };
 
@@ -32,15 +30,14 @@ bool mu_setup_manager_is_installed(struct mu_tool *tool,
                                    const struct mu_setup_manager *manager);
 bool mu_setup_manager_is_active(const struct mu_setup_manager *manager);
 
-/* Runs one of its programs: 'words' are the name and what follows, ended by null.
- * '*ret_text' (may be null) is all that it says, errors too. Returns what the
- * program did, or -1 when it did not end in time. */
+/* Runs one of its programs: 'words' are the name and what follows, ended by null. '*ret_text' (may
+ * be null) is its standard output and error. Returns its exit status, or -1 on timeout. */
 int mu_setup_manager_run(struct mu_tool *tool,
                          const struct mu_setup_manager *manager,
                          const char *const *words, const char **ret_text);
 
-/* Gets its configuration with the status; the caller frees the document. Says
- * what is wrong. Returns an exit code. */
+/* Gets its configuration with the status; the caller frees the document. Prints any error. Returns
+ * an exit code. */
 MU_NODISCARD int mu_setup_manager_cib(struct mu_tool *tool,
                                       const struct mu_setup_manager *manager,
                                       struct mu_doc **ret_cib);
@@ -59,8 +56,8 @@ MU_NODISCARD int mu_setup_manager_verify(struct mu_tool *tool,
                                          const struct mu_setup_manager *manager,
                                          const char *path);
 
-/* What it would do with services if 'path' were its configuration and status: a
- * line each, "" for nothing, null when it cannot say. */
+/* What it would do with services if 'path' were its configuration and status: a line each, "" for
+ * nothing, null on failure. */
 const char *mu_setup_manager_plan(struct mu_tool *tool,
                                   const struct mu_setup_manager *manager,
                                   const char *path);

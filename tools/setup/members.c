@@ -62,7 +62,7 @@ has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
             continue;
         }
         if (!mu_field_is_true(one, "member")) {
-            continue; /* Looked at before. */
+            continue; /* Already checked. */
         }
         if (!json_is_object(facts)) {
             mu_errbuf_set(err, "node \"%s\" did not respond; try again", node);

@@ -4,9 +4,9 @@
 
 /* Setup members: one change of the nodelist on all machines of the cluster.
  *
- * Every member changes its own corosync.conf; see lib/api/node_query.def. Corosync
- * hears of it when all have. Invariant: either all members have the change, or
- * none was told to Corosync and those that had it took it back. */
+ * Every member changes its own corosync.conf; see lib/api/node_query.def. Corosync is reloaded when
+ * all have. Invariant: either all members have the change, or Corosync was not reloaded and the
+ * change is rolled back. */
 
 #include <jansson.h>
 
@@ -22,11 +22,11 @@ json_t *mu_setup_members_add(const struct mu_ringconf_node *node,
 /* Returns the change that takes 'name' out. */
 json_t *mu_setup_members_remove(const char *name);
 
-/* Has the node 'name' destroy itself. 0, or -EIO with a sentence. */
+/* Has the node 'name' destroy itself. 0, or -EIO with a message. */
 MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool,
                                           const char *name, struct mu_errbuf *err);
 
-/* Checks that all members can stop at once. 0, or -EIO with a sentence. */
+/* Checks that all members can stop at once. 0, or -EIO with a message. */
 MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool,
                                            struct mu_errbuf *err);
 
@@ -52,7 +52,7 @@ struct mu_setup_members_change {
     void *context;
 };
 
-/* Makes the change. 0, or -EIO with a sentence. */
+/* Makes the change. 0, or -EIO with a message. */
 int mu_setup_members_change(struct mu_tool *tool,
                             const struct mu_setup_members_change *change,
                             struct mu_errbuf *err);

@@ -32,7 +32,7 @@ struct join {
     struct mu_tool *tool;
     struct mu_setup_machine machine;
     struct mu_setup_channel *channel;
-    const char *address; /* Of this machine. */
+    const char *address; /* The address of this machine. */
     bool is_enabled;     /* By this command, as are the next two. */
     bool is_started;
     bool is_key_written;

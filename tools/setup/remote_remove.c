@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Remote remove: a remote or guest node leaves the cluster for good.
+/* Remote remove: a remote or guest node leaves the cluster permanently.
  *
  * Its salt goes with its connection, so its key is dead even if the machine cannot be reached. */
 #include "base/name_ranges.h"

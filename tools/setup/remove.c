@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Remove: a node leaves the cluster for good. */
+/* Remove: a node leaves the cluster permanently. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -31,7 +31,7 @@ struct removal {
     bool is_online;
 };
 
-/* Whether it can go; says why not. */
+/* Checks whether the node can be removed, and prints why not. */
 static int
 node_check(struct mu_tool *tool, const json_t *status, const char *name,
            bool is_moving)

@@ -2,10 +2,10 @@
 #ifndef MU_TOOLS_SETUP_SETUP_H
 #define MU_TOOLS_SETUP_SETUP_H
 
-/* Setup: how machines become a cluster, and how nodes come and go.
+/* Setup: creates a cluster, and adds and removes nodes.
  *
- * A program of its own, which muster starts: it needs a library for encrypted
- * connections that would slow down every other command. */
+ * A program of its own, which muster starts: it needs a library for encrypted connections that
+ * would slow down every other command. */
 
 #include "base/attr.h"
 #include "model/ringconf.h"
@@ -42,9 +42,8 @@ const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
 /* Moves all resources off the node 'name'. Returns an exit code. */
 MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission);
 
-/* Lets machines join this member for a time (0: the usual one), in the
- * background, and prints what to say on the first of them. Returns an exit
- * code. */
+/* Lets machines join this member for a time (0: the default), in the background, and prints the
+ * command to run on the first of them. Returns an exit code. */
 MU_NODISCARD int mu_setup_admit_start(struct mu_tool *tool, int64_t open_ms);
 
 /* Lets no more machines join this member. */

@@ -42,7 +42,7 @@ struct web {
     struct mu_arena *arena;
     struct mu_setup_web_options options;
     struct mu_setup_web_certificate certificate;
-    uid_t uid; /* Of the unit's user. */
+    uid_t uid; /* The uid of the unit's user. */
     bool is_enabled;
     bool is_active;
     json_t *steps; /* What was done; in a dry run, what would be. */

@@ -88,7 +88,7 @@ arguments_read(struct mu_arena *arena, const char *value, struct mu_setup_web_op
 }
 
 /* Returns the start of the value if 'line' assigns the variable, otherwise null. systemd ignores
- * blanks around the name. */
+ * whitespace around the name. */
 static const char *
 assignment_find(const char *line)
 {

@@ -37,16 +37,16 @@ struct muster_value; /* A request, an answer, an event, or a part of one. */
 
 /* ---- Connections ----------------------------------------------------------- */
 
-/* Connects to the daemon at 'socket'; null: where it is. '*ret_muster' is set in any
- * case, so that muster_error() can tell what is wrong, and must be closed; it is null
- * only when there is no memory. */
+/* Connects to the daemon at 'socket'; null: the default. '*ret_muster' is set in any case, so that
+ * muster_error() can report the error, and must be closed; it is null only when there is no
+ * memory. */
 int muster_open(struct muster **ret_muster, const char *socket, int timeout_ms);
 
 /* Closes the connection; null is accepted. */
 void muster_close(struct muster *muster);
 
-/* Returns a sentence about the newest error: what, why, and what to do. It stands
- * until the next call with 'muster'; null is accepted. */
+/* Returns the message of the last error, with cause and remedy. It is valid until the next call
+ * with 'muster'; null is accepted. */
 const char *muster_error(const struct muster *muster);
 
 /* Returns the descriptor, to be polled for input by a program with a loop of its own.
@@ -66,9 +66,9 @@ int muster_set_number(struct muster_value *request, const char *member,
                       long long number);
 int muster_set_flag(struct muster_value *request, const char *member, bool flag);
 
-/* Asks 'request', which stays the caller's. '*ret_answer' is the caller's and set on
- * success only. What the daemon refuses comes as the errno that it gives. After
- * -ETIMEDOUT, -ECONNRESET and -EBADMSG the connection can only be closed. */
+/* Sends 'request', which the caller still owns. '*ret_answer' is the caller's and set on success
+ * only. A refusal returns the daemon's errno. After -ETIMEDOUT, -ECONNRESET and -EBADMSG the
+ * connection can only be closed. */
 int muster_ask(struct muster *muster, const struct muster_value *request,
                int timeout_ms, struct muster_value **ret_answer);
 

@@ -48,7 +48,7 @@ struct mu_tool_given {
     bool is_leading;  /* A common option before the first word of the command. */
 };
 
-/* The common options that only changes obey, unless a command's row says otherwise. */
+/* The common options that only changes obey, unless a command's row specifies otherwise. */
 #define MU_ARGUMENTS_CHANGE_OPTIONS "--force --full --message --wait"
 
 /* The options that every command accepts. */

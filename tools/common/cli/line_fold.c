@@ -65,7 +65,7 @@ is_name(const char *word)
     return isalpha((unsigned char)word[strspn(word, "(\"")]);
 }
 
-/* Tells whether the number before 'rest' makes no difference between entries. */
+/* Returns whether the number before 'rest' makes no difference between entries. */
 static bool
 is_ignored_number(const char *rest)
 {

@@ -19,7 +19,7 @@
 /* Returns the shortened 'text' on 'arena'; "" for null. */
 const char *mu_line_fold(struct mu_arena *arena, const char *text);
 
-/* Tells whether reports on the cluster are folded: it has many remote nodes, and the user has not
+/* Returns whether reports on the cluster are folded: it has many remote nodes, and the user has not
  * asked for all details. */
 bool mu_line_fold_is_wanted(const struct mu_tool *tool, const struct mu_status *status);
 

@@ -4,9 +4,8 @@
 
 /* Output: the only path by which a command prints text.
  *
- * Names, values and messages were written by other people and by agents: what
- * would steer the terminal is shown instead, as mu_text_clean() tells it. Only
- * the colours of tables get through. */
+ * Names, values and messages come from other users and from agents, so mu_text_clean() escapes
+ * terminal control characters. Only the colors of tables pass through. */
 
 #include <stdio.h>
 
@@ -27,8 +26,8 @@ void mu_output_print(const char *text);
 /* Likewise, and a newline. */
 void mu_output_line(const char *text);
 
-/* Prints XML on standard output, which has its own way to tell what cannot be
- * shown: nothing of it is lost. */
+/* Prints XML on standard output. Unprintable characters are escaped as in XML, so nothing is
+ * lost. */
 void mu_output_xml(const char *text);
 
 /* Prints formatted text on standard output. */

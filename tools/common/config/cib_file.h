@@ -41,7 +41,7 @@ struct mu_acl_user mu_cib_file_user(struct mu_tool *tool, const char *name);
 struct mu_cib_access *mu_cib_file_access(struct mu_tool *tool,
                                          const struct mu_doc *cib);
 
-/* Tells whether 'doc' conforms to its schema, or is of the latest schema and
+/* Returns whether 'doc' conforms to its schema, or is of the latest schema and
  * acceptable to a cluster. A missing validate-with becomes "none". */
 bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc,
                           struct mu_errbuf *err);

@@ -6,7 +6,7 @@
 #include "model/cib_request.h"
 #include "tools/common/config/xml.h"
 
-/* Tells the default that a cluster began with from what people have set. */
+/* Distinguishes the initial default from a value that a user has set. */
 #define INITIAL_ID "new-cluster-resource-stickiness"
 #define INITIAL_VALUE "1"
 
@@ -38,7 +38,7 @@ defaults_get(struct mu_doc *doc)
     return mu_xml_add(made, "meta_attributes", MU_XML_PAIRS("id", "rsc-options"));
 }
 
-/* What people have changed is theirs: it is not given again. */
+/* A default that a user has changed is not added again. */
 static void
 changed_default_release(struct mu_doc *doc)
 {

@@ -2,19 +2,17 @@
 #ifndef MU_TOOLS_COMMON_INITIAL_DEFAULTS_H
 #define MU_TOOLS_COMMON_INITIAL_DEFAULTS_H
 
-/* Begin: what does a new cluster get without asking?
+/* Initial defaults: the settings that a new cluster gets automatically.
  *
- * Services that nothing holds are moved whenever the number of nodes changes.
- * Who begins a cluster gets a little stickiness, visible in its configuration.
- * What is there already, files, and whole documents in XML, which some cluster
- * has lived with, are left as they are. */
+ * Without stickiness, services move whenever the number of nodes changes, so a new cluster gets a
+ * small default that is visible in its configuration. Existing configurations, files and complete
+ * XML documents are not changed. */
 
 #include "tools/common/config/cib_edit.h"
 
-/* Completes 'edit->doc', into which a text has gone: the first resources of a
- * cluster that had none come with a default for resource-stickiness, unless the
- * text says its own. 'is_whole': the text is all there shall be; what it does
- * not speak of and the cluster began with stays then. */
+/* Completes 'edit->doc' after configuration text was loaded. The first resources of a cluster get a
+ * default resource-stickiness, unless the text sets one. 'is_whole': the text replaces the
+ * configuration; an initial default that it does not mention is kept. */
 void mu_initial_defaults_add(struct mu_cib_edit *edit, bool is_whole);
 
 #endif /* MU_TOOLS_COMMON_INITIAL_DEFAULTS_H */

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_READ_CIB_H
 #define MU_TOOLS_COMMON_READ_CIB_H
 
-/* Read CIB: what a <cib> says, in this machine's time zone. */
+/* Read CIB: parses a <cib> in this machine's time zone. */
 
 #include "model/cib_status.h"
 

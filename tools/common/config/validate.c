@@ -98,7 +98,7 @@ mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_
     for (uint32_t i = 0; i < config->warnings_count; i++) {
         (void)mu_index_add(&reported, config->warnings[i].message, 0);
     }
-    (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is told. */
+    (void)(mu_validate(&rules, doc, &options, &report) != 0); /* Errors are in the report. */
     for (size_t i = 0; i < report.count; i++) {
         if (mu_index_add(&reported, report.items[i].message, 0) &&
             ++count <= WARNINGS_COUNT_MAX) {
@@ -121,7 +121,7 @@ warn_new(struct mu_tool *tool, struct mu_validate_options options,
     if (before) {
         (void)(mu_validate(&rules, before, &options, &old) != 0);
     }
-    (void)(mu_validate(&rules, after, &options, &new) != 0); /* It is told. */
+    (void)(mu_validate(&rules, after, &options, &new) != 0); /* Errors are in the report. */
     mu_index_init(&known, &tool->arena);
     for (size_t i = 0; i < old.count; i++) {
         (void)mu_index_add(&known, old.items[i].message, 0);

@@ -4,8 +4,7 @@
 
 /* Validate: reports the errors and warnings of a configuration that can be parsed.
  *
- * Every command that takes one or looks at one asks here, so that all say the
- * same. */
+ * Every command uses this module, so that all report the same findings. */
 
 #include "base/attr.h"
 #include "crm/report.h"
@@ -16,15 +15,14 @@
 #include "tools/common/cli/tool.h"
 
 struct mu_validate_options {
-    const char *name;     /* The only object to look at; null: all. */
+    const char *name;     /* The only object to validate; null: all. */
     bool may_lack_agents; /* Those of other nodes need not be on this one. */
     bool skips_unit_stops; /* The caller checks them for each node. */
     enum mu_verify_roles roles;
 };
 
-/* Fills 'report' with what there is to say about 'doc'; 'rules' keeps what
- * agents have answered from one call to the next. 0, or -EBADMSG when something
- * cannot work. */
+/* Fills 'report' with the findings for 'doc'. 'rules' caches agent metadata between calls. Returns
+ * 0, or -EBADMSG if there are errors. */
 MU_NODISCARD int mu_validate(struct mu_agent_rules *rules,
                              const struct mu_doc *doc,
                              const struct mu_validate_options *options,
@@ -34,13 +32,13 @@ MU_NODISCARD int mu_validate(struct mu_agent_rules *rules,
 void mu_validate_warn_read(struct mu_tool *tool, const char *source_name,
                            const struct mu_config *config);
 
-/* Says all that there is to say about the text 'source_name', which 'doc' holds:
- * first what was noticed when 'config' was made of it. */
+/* Prints all findings for 'doc', which was read from 'source_name', starting with the warnings from
+ * parsing 'config'. */
 void mu_validate_warn(struct mu_tool *tool, const char *source_name,
                       const struct mu_doc *doc, const struct mu_config *config);
 
-/* Says what there is to say about the object 'name' (null: all) in 'after' and
- * was not in 'before', which may be null. */
+/* Prints the findings for the object 'name' (null: all) that 'after' has and 'before', which may be
+ * null, has not. */
 void mu_validate_warn_new(struct mu_tool *tool, const char *name,
                           const struct mu_doc *before,
                           const struct mu_doc *after);

@@ -2,19 +2,19 @@
 #ifndef MU_TOOLS_COMMON_LOCAL_DAEMON_H
 #define MU_TOOLS_COMMON_LOCAL_DAEMON_H
 
-/* Local daemon: tells whether this machine is meant to run musterd or muster-remoted.
+/* Local daemon: determines whether this machine is meant to run musterd or muster-remoted.
  *
- * It looks only at files, so the answer does not depend on whether the daemon is running. */
+ * It checks only files, so the answer does not depend on whether the daemon is running. */
 
 #include <stdbool.h>
 
 #define MU_LOCAL_DAEMON_MEMBERS_ONLY \
     "this machine is not a cluster node; run the command on a cluster node"
 
-/* Tells whether this machine has the package muster-remote, which has no musterd. */
+/* Returns whether this machine has the package muster-remote, which has no musterd. */
 bool mu_local_daemon_lacks_musterd(void);
 
-/* Tells whether this machine has joined as a remote node, or can be nothing else. */
+/* Returns whether this machine has joined as a remote node, or can be nothing else. */
 bool mu_local_daemon_is_remote(void);
 
 /* Returns the name of the daemon, which is also that of its systemd unit. */

@@ -13,8 +13,7 @@
 
 /* ---- As things stand ------------------------------------------------------------- */
 
-/* What an operator would call the state of a resource: one that is on its way is not
- * broken. */
+/* Returns a resource's state for monitoring; a resource in transition is not failed. */
 static const char *
 state_of(const json_t *resource)
 {
@@ -356,7 +355,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
     }
 }
 
-/* ---- What Corosync says ----------------------------------------------------------- */
+/* ---- Corosync metrics ------------------------------------------------------------- */
 
 /* The name of the node with this id; null: it is not known. */
 static const char *

@@ -2,10 +2,9 @@
 #ifndef MU_TOOLS_COMMON_METRICS_LIVE_H
 #define MU_TOOLS_COMMON_METRICS_LIVE_H
 
-/* Metrics live: what a running cluster tells monitoring beyond the names of old.
+/* Metrics live: the additional metrics that only a running cluster provides.
  *
- * Takes the daemon's answers, gives text in the format OpenMetrics. What cannot be read
- * is left out. */
+ * It converts the daemon's responses to OpenMetrics text, and omits values that cannot be read. */
 
 #include <jansson.h>
 

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_JOB_LOSS_H
 #define MU_TOOLS_COMMON_JOB_LOSS_H
 
-/* Job loss: what becomes of the jobs that run on a node when it dies? */
+/* Job loss: predicts the outcome of a node's jobs if the node fails. */
 
 #include <jansson.h>
 

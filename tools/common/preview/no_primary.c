@@ -28,8 +28,7 @@ forecast_make(struct mu_tool *tool, const struct mu_snapshot *snapshot)
         .is_promoted = true};
 }
 
-/* Tells whether somebody wants that the instance, or what it is in, is stopped
- * or not promoted. */
+/* Returns whether the instance or a parent is intentionally stopped or unpromoted. */
 static bool
 is_intended(const struct mu_plan *plan, uint32_t instance)
 {
@@ -154,7 +153,7 @@ should_warn(const struct mu_tool *tool)
     return !tool->is_peer && !tool->is_forced && !tool->is_yes && !tool->file;
 }
 
-/* Tells whether a plan for 'doc' could know the promoted role at all. */
+/* Returns whether a plan for 'doc' could know the promoted role at all. */
 static bool
 has_promotable(const struct mu_doc *doc)
 {

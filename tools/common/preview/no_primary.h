@@ -4,15 +4,12 @@
 
 /* No primary: detects a change that would leave a clone without a promoted instance.
  *
- * Who takes the role from its node by standby, a ban, a reset or the end of a
- * daemon expects another node to take over. When none would, people hear so
- * before it happens: on a terminal they are asked, elsewhere they are warned
- * and it goes on. Who wants the role gone (stop, demote) hears nothing, nor
- * does anybody with --force or --yes, nor a program that calls Pacemaker's
- * commands.
+ * A user who displaces the role by standby, a ban, a reset or a daemon stop expects another node to
+ * take over. If none would, the command asks for confirmation on a terminal, and otherwise warns
+ * and continues. There is no warning for an explicit stop or demote, with --force or --yes, or from
+ * Pacemaker's commands.
  *
- * It is a help and no safeguard: when the daemon does not show its state at
- * once, nothing is said. */
+ * The check is advisory: it is skipped if the daemon does not return its state promptly. */
 
 #include <jansson.h>
 

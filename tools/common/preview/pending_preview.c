@@ -40,7 +40,7 @@ find_old_node(const struct mu_pending_preview *change, const struct mu_plan *old
     return NULL;
 }
 
-/* Tells whether 'node' must be fenced both with and without the change. */
+/* Returns whether 'node' must be fenced both with and without the change. */
 static bool
 is_fencing_due(const struct mu_pending_preview *change, const struct mu_plan *old, uint32_t node)
 {
@@ -134,7 +134,7 @@ has_token(const char *text, const char *word)
     return false;
 }
 
-/* Tells whether the change names the resource or a parent, or puts its node in standby. */
+/* Returns whether the change names the resource or a parent, or puts its node in standby. */
 static bool
 is_affected(const struct mu_pending_preview *change, const struct mu_plan *old,
              const struct mu_plan_placement *one)

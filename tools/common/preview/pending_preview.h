@@ -21,7 +21,7 @@ struct mu_pending_preview {
     bool is_cleanup;
 };
 
-/* Tells whether 'plan' involves an unclean node, or a failed or unmanaged resource.
+/* Returns whether 'plan' involves an unclean node, or a failed or unmanaged resource.
  * Otherwise mu_pending_preview_add() is not worth a second run of the scheduler. */
 bool mu_pending_preview_is_needed(const struct mu_plan *plan);
 

@@ -2,10 +2,10 @@
 #ifndef MU_TOOLS_COMMON_LOAD_TEXT_H
 #define MU_TOOLS_COMMON_LOAD_TEXT_H
 
-/* Load text: the measured load of nodes, as part of the status and as text for people.
+/* Load text: the measured load of nodes, as part of the status and as human-readable text.
  *
- * The daemon's status has no load, because it is cached. A command that shows the load asks
- * for it separately, and attaches it. */
+ * The daemon's status has no load, because it is cached. A command that shows the load asks for it
+ * separately, and attaches it. */
 
 #include <jansson.h>
 

@@ -24,10 +24,10 @@
 /* With no more remote nodes, nothing is folded. */
 enum { MU_STATUS_FOLD_REMOTE_MAX = 8 };
 
-/* Tells whether an entry of "nodes" is a remote, guest or bundle node. */
+/* Returns whether an entry of "nodes" is a remote, guest or bundle node. */
 bool mu_status_fold_is_remote(const json_t *node);
 
-/* Tells whether an entry of "resources" is as configured, and managed. */
+/* Returns whether an entry of "resources" is as configured, and managed. */
 bool mu_status_fold_is_healthy(const json_t *resource);
 
 /* Returns a new reference to the shortened status, or null if the cluster is small enough to

@@ -18,8 +18,8 @@ MU_NODISCARD int mu_muster_balance_history(struct mu_tool *tool,
 /* Runs "muster balance needs". */
 MU_NODISCARD int mu_muster_balance_needs(struct mu_tool *tool);
 
-/* Makes the moves of 'balance', one after the other. Adds to each move in 'answer', the
- * result of mu_show_balance(), what came of it. */
+/* Makes the moves of 'balance', one after the other. Adds to each move in 'answer', the result of
+ * mu_show_balance(), its outcome. */
 MU_NODISCARD int mu_muster_balance_apply(struct mu_tool *tool, const struct mu_balance_input *input,
                                          const struct mu_balance *balance, json_t *answer);
 

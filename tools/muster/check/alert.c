@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Alert: do the programs that tell people of events work? */
+/* Alert: tests the alert agents. */
 
 #include <jansson.h>
 

@@ -12,10 +12,10 @@
 #include "tools/common/client/client.h"
 #include "tools/muster/commands.h"
 
-enum { ANSWER_MS = 30000 }; /* Unless --timeout says otherwise. */
+enum { ANSWER_MS = 30000 }; /* The default of --timeout. */
 
-/* Adds "member=value" to 'request', with the type that the daemon wants: what it does
- * not know goes as text, and it says so. */
+/* Adds "member=value" to 'request', with the type that the daemon expects. An unknown field is sent
+ * as a string, and the daemon reports it. */
 static int
 field_add(struct mu_tool *tool, json_t *request, const json_t *kind,
            const char *word)

@@ -17,8 +17,8 @@
 
 enum { PATH_SIZE = 1024 };
 
-/* Beside this program before it is installed, else next to its folder, wherever
- * that was put. */
+/* Searches beside this program in a build tree, otherwise relative to its installation
+ * directory. */
 static const char *
 program_find(struct mu_tool *tool)
 {
@@ -35,7 +35,7 @@ program_find(struct mu_tool *tool)
                               directory);
 }
 
-/* An interrupt is for the other program, which undoes what it has begun. */
+/* An interrupt is for the other program, which undoes what it has started. */
 static int
 program_run(struct mu_tool *tool, int argc, char **argv)
 {

@@ -12,7 +12,7 @@ mu_access_lines(struct mu_tool *tool, const struct mu_doc *cib)
     struct mu_acl_lines lines = mu_acl_summary_make(&tool->arena, cib);
     struct mu_acl_accounts accounts;
 
-    /* The users of this machine say nothing about a file. */
+    /* The users of this machine are irrelevant for a file. */
     if (tool->file || lines.count == 0) {
         return lines;
     }

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_MUSTER_ACCESS_H
 #define MU_TOOLS_MUSTER_ACCESS_H
 
-/* Access: how commands show who may do what; model/acl_summary.h finds it out. */
+/* Access: prints the permissions that model/acl_summary.h computes. */
 
 #include <jansson.h>
 

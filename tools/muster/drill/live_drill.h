@@ -55,7 +55,7 @@ struct mu_live_drill {
     bool has_started;  /* The overrides of the failover were in force, or a fencing was requested. */
     int64_t polled_ms; /* When the last successful poll started. */
 
-    const char *path;    /* Of the report. */
+    const char *path;    /* The path of the report. */
     const char *verdict; /* planned, incomplete, passed, failed or interrupted. */
     json_t *findings;    /* Why the drill has not passed: strings. */
     bool is_restored;    /* The configuration was found equal to 'original' at the end. */

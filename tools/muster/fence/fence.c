@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fence: could each node be fenced right now? A device that has rotted is found
- * when it is needed, unless somebody asks before. The nodes ask; what their
- * answers mean is judged in lib/api/fence_answers. Also lists past fencing. */
+/* Fence: checks whether each node could be fenced now, and lists past fencing.
+ *
+ * Without a check, a broken device is found only when it is needed. The nodes query the devices,
+ * and lib/api/fence_answers evaluates the replies. */
 
 #include <jansson.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Job: hands work to the cluster, and says what is to become of it. */
+/* Job: submits and controls jobs. */
 
 #include <string.h>
 

@@ -101,8 +101,8 @@ take_number(struct form *form, const char *option, const char *name, int min, in
     }
 }
 
-/* What comes again and again is no moment: "0 2 * * *", "@daily", "weekly",
- * "Mon..Fri 02:30". */
+/* A recurring expression is not a point in time: "0 2 * * *", "@daily", "weekly", "Mon..Fri
+ * 02:30". */
 static bool
 is_repeated(const char *text)
 {

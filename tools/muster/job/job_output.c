@@ -321,7 +321,7 @@ file_name(const struct reader *reader, const json_t *run)
     return mu_job_order_output(&order, &reader->tool->arena);
 }
 
-/* Tells where output is that this command does not print. */
+/* Shows where output is that this command does not print. */
 static void
 hints_print(const struct reader *reader)
 {

@@ -15,7 +15,7 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/muster/job/job_query.h"
 
-/* As the daemon would see who asks. */
+/* Returns the caller's credentials as the daemon would see them. */
 static struct mu_api_credentials
 own_credentials(void)
 {
@@ -29,7 +29,7 @@ own_credentials(void)
     return own;
 }
 
-/* Ends the runs of job 'id' that were told to stop, as their nodes would. */
+/* Ends the runs of job 'id' that were ordered to stop, as their nodes would. */
 static void
 runs_end(struct mu_tool *tool, struct mu_state *state, uint64_t id)
 {
@@ -86,7 +86,7 @@ loads_fetch(struct mu_tool *tool)
     return loads;
 }
 
-/* All jobs once everything runs for which there is room; a new reference. */
+/* Returns all jobs after every task that fits has started; a new reference. */
 static json_t *
 jobs_settle(struct mu_tool *tool, struct mu_state *state, const struct mu_loads *loads)
 {

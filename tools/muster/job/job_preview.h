@@ -2,10 +2,10 @@
 #ifndef MU_TOOLS_MUSTER_JOB_PREVIEW_H
 #define MU_TOOLS_MUSTER_JOB_PREVIEW_H
 
-/* Job preview: what would run where, if this were asked of jobs?
+/* Job preview: predicts which tasks would run where after a job request.
  *
- * The requests themselves are carried out, on a copy of the cluster's state, and all is
- * begun there for which there is room: what the cluster would refuse is refused. */
+ * It applies the requests to a copy of the cluster's state, and starts all tasks that fit. It
+ * refuses what the cluster would refuse. */
 
 #include <jansson.h>
 

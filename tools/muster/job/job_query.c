@@ -86,7 +86,7 @@ mu_job_query_list_active(struct mu_tool *tool)
 
     if (tool->file ||
         mu_client_call(tool, json_pack("{s:s}", "request", "jobs"), RUNNING_MS, &answer)) {
-        return NULL; /* Of a version that knows no jobs. */
+        return NULL; /* The daemon's version does not support jobs. */
     }
     jobs = json_incref(json_object_get(answer.result, "jobs"));
     json_decref(answer.result);
@@ -304,7 +304,7 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
     count = json_array_size(jobs);
     jobs = jobs_select(tool, jobs);
     if (code || mu_tool_answer(tool, json_pack("{s:O}", "jobs", jobs))) {
-        ; /* All is said. */
+        ; /* Nothing more to print. */
     } else if (json_array_size(jobs) > 0) {
         mu_job_query_print_table(tool, jobs, "State");
     } else if (count > 0) {

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_MUSTER_JOB_QUERY_H
 #define MU_TOOLS_MUSTER_JOB_QUERY_H
 
-/* Job look: how do jobs stand, and what came of them? */
+/* Job query: fetches and prints the state and the results of jobs. */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -31,12 +31,12 @@ void mu_job_query_print_table(struct mu_tool *tool, const json_t *jobs, const ch
 
 /* Waits until all jobs of 'ids' have ended, at most the tool's time-out. Returns what the
  * first command that failed has returned, 128 more than the signal that ended it, 124 when
- * it was over its limit, 125 when it was cancelled, lost or never begun. */
+ * it was over its limit, 125 when it was cancelled, lost or never started. */
 MU_NODISCARD int mu_job_query_wait(struct mu_tool *tool, const uint64_t *ids,
                                   size_t ids_count);
 
-/* Returns the jobs that wait or run now, as a new reference; null when a file is looked
- * at, or the daemon tells of none. */
+/* Returns the jobs that wait or run now, as a new reference; null for a file, or if the daemon
+ * reports none. */
 json_t *mu_job_query_list_active(struct mu_tool *tool);
 
 #endif /* MU_TOOLS_MUSTER_JOB_QUERY_H */

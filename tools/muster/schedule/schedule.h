@@ -26,7 +26,7 @@ bool mu_schedule_is_cloned(const struct mu_config *config, uint32_t resource);
  * 'node', or null. If 'node' is null, returns that of any instance. */
 const json_t *mu_schedule_find_instance(const json_t *status, const char *id, const char *node);
 
-/* Tells whether such an entry, which may be null, is started and has not failed. */
+/* Returns whether such an entry, which may be null, is started and has not failed. */
 bool mu_schedule_is_started(const json_t *instance);
 
 /* Returns the command that clears a failure of schedule 'id' on 'node' (null: on any node), or

@@ -27,7 +27,7 @@ struct listing {
 /* A schedule, or the instance of a cloned schedule on one node. Pointers can be null. */
 struct entry {
     struct mu_schedule_place place;
-    const char *name; /* Of its series. */
+    const char *name; /* The name of its series. */
     const char *node;
     const json_t *instance; /* In the status. */
     const json_t *series;

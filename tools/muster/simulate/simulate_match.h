@@ -4,7 +4,7 @@
 
 /* Simulate match: finds the instances of one plan in a later plan of the same configuration.
  *
- * Each plan numbers the instances of an anonymous clone anew, so the same number can stand for
+ * Each plan numbers the instances of an anonymous clone again, so the same number can stand for
  * another instance. An instance that is still on its node has not moved, whatever its number.
  *
  * Invariant: no two instances get the same match. */

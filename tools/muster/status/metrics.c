@@ -251,7 +251,7 @@ add_resource(struct metrics *metrics, const struct mu_classic *classic,
     }
 }
 
-/* What was removed and runs nowhere does not count. */
+/* A removed resource that is inactive does not count. */
 static void
 add_resources(struct metrics *metrics, const struct mu_classic *classic)
 {
@@ -269,7 +269,7 @@ add_resources(struct metrics *metrics, const struct mu_classic *classic)
     }
 }
 
-/* Metrics are published, whoever has collected them. */
+/* Metrics are published, whichever user has collected them. */
 static const char *
 mask_attribute(struct mu_arena *arena, const char *name, const char *value)
 {
@@ -314,7 +314,7 @@ add_history(struct metrics *metrics, const struct mu_classic *classic, uint32_t 
     }
 }
 
-/* What configuration and status tell. */
+/* Adds the metrics from the configuration and the status. */
 static void
 add_state(struct metrics *metrics, const struct mu_classic *classic)
 {
@@ -374,7 +374,7 @@ print(const struct metrics *metrics)
     }
 }
 
-/* What only a running cluster knows. Who may not see all of it gets what he may. */
+/* Adds the metrics of a running cluster, as far as the user may read them. */
 static int
 add_live(struct mu_tool *tool, struct metrics *metrics)
 {

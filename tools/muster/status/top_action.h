@@ -2,10 +2,10 @@
 #ifndef MU_TOOLS_MUSTER_TOP_ACTION_H
 #define MU_TOOLS_MUSTER_TOP_ACTION_H
 
-/* Top action: which command does a key of the full screen stand for?
+/* Top action: maps the keys of "muster top" to commands.
  *
- * Only commands that are over at once, or that go on in the cluster when nobody
- * waits for them: whoever leaves the screen breaks nothing. */
+ * Each command either finishes immediately or continues in the cluster, so it is always safe to
+ * quit. */
 
 #include <stddef.h>
 
@@ -13,8 +13,8 @@
 
 struct mu_top_action {
     int key;
-    enum mu_top_view_screen screen; /* Of the things that it is for. */
-    const char *level;              /* "resource cleanup": two words of it. */
+    enum mu_top_view_screen screen; /* The screen that the action applies to. */
+    const char *level;              /* The first of two keywords, as in "resource cleanup". */
     const char *verb;
     const char *summary;
 };
@@ -22,7 +22,7 @@ struct mu_top_action {
 extern const struct mu_top_action mu_top_action_items[];
 extern const size_t mu_top_action_count;
 
-/* Returns what 'key' does with a thing that 'screen' tells of, or null. */
+/* Returns the action of 'key' for an object that 'screen' shows, or null. */
 const struct mu_top_action *mu_top_action_find(int key,
                                                enum mu_top_view_screen screen);
 
